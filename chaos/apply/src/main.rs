@@ -6,7 +6,8 @@ mod visits;
 
 use anyhow::ensure;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::base::digest;
+use plantao_node_rules::codec;
 use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
 use plantao_node_rules::{LogId, Outcome, Overlay, rows};
 use plantao_node_store::crypto::{StorageCipher, StorageKey};

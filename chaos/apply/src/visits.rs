@@ -165,7 +165,7 @@ impl LogBuilder {
             proposed_at: self.now(),
             command,
         };
-        self.entries.push(base::codec::encode_envelope(&envelope));
+        self.entries.push(codec::encode_envelope(&envelope));
     }
 
     fn now(&self) -> ClusterTime {

@@ -1,8 +1,8 @@
 //! Reads all rows of one kind page by page, so that memory use does not grow with the data. All calls block.
 
 use minicbor::Decode;
-use plantao_node_rules::base::codec;
 use plantao_node_rules::base::view::Order;
+use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyRange, PatientRow, prefix};
 use plantao_node_rules::{View, ViewFault};
 use plantao_text::text;

@@ -1,7 +1,7 @@
 //! Connects the clinic's rules to Raft, which sees envelopes and outcomes only as bytes.
 
 use plantao_node_raft::machine::{AppliedEntry, ApplyError, CommittedEntry, RequestDeadline, StateMachine};
-use plantao_node_rules::base::codec::{self, DecodeError};
+use plantao_node_rules::codec::{self, DecodeError};
 use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::ops::upgrade::RaiseLevel;

@@ -13,18 +13,20 @@
 //! ```text
 //! rows       the rows of all areas, for readers of the state
 //! engine     applies one log entry: retries, access, the command's rule, the audit entry
+//! codec      the stored bytes of envelopes and outcomes
 //! command    the list of commands: number, fields, rule
 //! security   key rotation, erasure, the data protection officer's work, backups of other computers
 //! clinic     patients, agenda, records, consents, images, staff, imports, provisional work, the audit trail
 //! ops        members, leadership, keys, certificates, backups, the gateway, the lock, notices
 //! model      the `Rule` trait, row helpers, outcomes, limits, format levels
-//! base       ids, cluster time, `View`, encodings
+//! base       ids, cluster time, `View`, the encoding of rows
 //! ```
 //! How a command is added: `docs/contributing.md`.
 #![deny(clippy::float_arithmetic, clippy::iter_over_hash_type, clippy::indexing_slicing)]
 
 pub mod base;
 pub mod clinic;
+pub mod codec;
 pub mod command;
 pub mod engine;
 pub mod model;

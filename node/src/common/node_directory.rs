@@ -7,7 +7,7 @@ use plantao_node_app::app::{owner, storage_key};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::consensus::log_store::proposal_of;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::{ClusterId, LogId, Overlay, rows};
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::outbox::OutboxFileName;

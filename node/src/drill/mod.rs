@@ -17,7 +17,8 @@ use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError
 use plantao_node_ops::backup::drill::{
     BackupSample, RestoredSummary, Samples, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
 };
-use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::base::digest;
+use plantao_node_rules::codec;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::{AppointmentRow, AuditPosition, prefix};
 use plantao_node_rules::security::computers;

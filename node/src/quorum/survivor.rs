@@ -9,7 +9,7 @@ use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::consensus::log_store::proposal_of;
 use plantao_node_raft::consensus::offline::{OfflineMembership, membership_of, membership_of_state};
 use plantao_node_rules::ClusterTime;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::rows;
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;

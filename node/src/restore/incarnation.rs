@@ -97,10 +97,9 @@ impl Later {
         }
         for row in rows::people(&newest)? {
             if let Some(then) = rows::person(restored, row.id)? {
-                later.ended.insert(
-                    rows::person_key(row.id),
-                    Some(plantao_node_rules::base::codec::encode_row(&then.restored(row))),
-                );
+                later
+                    .ended
+                    .insert(rows::person_key(row.id), Some(plantao_node_rules::codec::encode_row(&then.restored(row))));
             }
         }
         later.ended.extend(privacy::carry_over_privacy(restored, &newest, newest_at)?);

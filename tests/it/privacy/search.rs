@@ -5,7 +5,7 @@
 use plantao_client::Id;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{ClusterId, ClusterTime, KeyId, PatientId, rows};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;

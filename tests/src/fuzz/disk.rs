@@ -4,7 +4,8 @@
 use super::input::{Input, assert_canonical, assert_stable_round_trip};
 use plantao_node::fuzzing;
 use plantao_node_base::entropy::Entropy;
-use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::base::digest;
+use plantao_node_rules::codec;
 use plantao_node_rules::{ClusterId, ClusterTime, JournalId, NodeId};
 use plantao_node_store::crypto::keys::StorageKey;
 use plantao_node_store::crypto::{JournalCipher, StorageCipher};

@@ -4,8 +4,8 @@ use super::input::assert_stable_round_trip;
 use super::world;
 use plantao_node_clinic::pipeline::Draft;
 use plantao_node_clinic::pipeline::provisional::entry::{OutboxEntry, OutboxWork, fuzz_decode};
-use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::provisional::RequestOrigin;
+use plantao_node_rules::codec;
 use plantao_node_rules::{ClusterTime, RecordId, RequestId, Role, UnitId};
 
 /// The file of a request, or the entry inside its frame.

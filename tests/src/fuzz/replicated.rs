@@ -50,34 +50,32 @@ pub(super) mod envelope {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let mut world = world::World::empty();
         // Every command has a line in that golden file. A command is encoded as a row is, without the row's first byte.
-        let version = base::codec::encode_row(&0_u8)[0];
+        let version = codec::encode_row(&0_u8)[0];
         let released = lines_of(&[include_str!("../../../node/rules/tests/released.golden")], "command").into_iter();
-        let commands = released.map(|(_, bytes)| base::codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
+        let commands = released.map(|(_, bytes)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
         let carried = commands.flat_map(|command| on_each_path(command, 1));
-        let made = carried.map(|command| base::codec::encode_envelope(&world.envelope(command)));
+        let made = carried.map(|command| codec::encode_envelope(&world.envelope(command)));
         golden("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let Ok(envelope) = base::codec::decode_envelope(data) else {
+        let Ok(envelope) = codec::decode_envelope(data) else {
             // The leader reads the timestamp before it decodes the rest, so that read must reject inputs that are too short.
-            assert!(base::codec::stamped_at(data).is_err() || data.len() > 8);
+            assert!(codec::stamped_at(data).is_err() || data.len() > 8);
             return;
         };
-        assert!(data.len() <= base::codec::ENTRY_BYTES_MAX);
-        let made = base::codec::encode_envelope(&envelope);
+        assert!(data.len() <= codec::ENTRY_BYTES_MAX);
+        let made = codec::encode_envelope(&envelope);
         assert!(made.len() <= data.len(), "it grew from {} to {} bytes", data.len(), made.len());
-        assert_stable_round_trip(&made, |bytes| {
-            Some(base::codec::encode_envelope(&base::codec::decode_envelope(bytes).ok()?))
-        });
+        assert_stable_round_trip(&made, |bytes| Some(codec::encode_envelope(&codec::decode_envelope(bytes).ok()?)));
         for end in [0, 8, made.len() / 2, made.len() - 1] {
-            assert!(base::codec::decode_envelope(&made[..end]).is_err(), "{end} of {} bytes", made.len());
+            assert!(codec::decode_envelope(&made[..end]).is_err(), "{end} of {} bytes", made.len());
         }
         // The leader writes its timestamp in place, and nothing else in the envelope may change.
         let mut stamped = data.to_vec();
-        base::codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
+        codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
         let envelope = Envelope { proposed_at: ClusterTime::MAX, ..envelope };
-        assert_eq!(base::codec::decode_envelope(&stamped), Ok(envelope));
+        assert_eq!(codec::decode_envelope(&stamped), Ok(envelope));
     }
 }
 
@@ -90,12 +88,10 @@ pub(super) mod outcome {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let Ok(outcome) = base::codec::decode_outcome(data) else { return };
-        let made = base::codec::encode_outcome(&outcome);
+        let Ok(outcome) = codec::decode_outcome(data) else { return };
+        let made = codec::encode_outcome(&outcome);
         assert!(made.len() <= data.len(), "it grew from {} to {} bytes", data.len(), made.len());
-        assert_stable_round_trip(&made, |bytes| {
-            Some(base::codec::encode_outcome(&base::codec::decode_outcome(bytes).ok()?))
-        });
+        assert_stable_round_trip(&made, |bytes| Some(codec::encode_outcome(&codec::decode_outcome(bytes).ok()?)));
         if let Outcome::Rejected(rejection) = outcome {
             assert!(rejection.code() > 1000, "a refusal has a number");
         }
@@ -120,7 +116,7 @@ pub(super) mod row {
         check(value, Reencoded::of::<ReadNote>);
     }
 
-    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, base::codec::DecodeError>) {
+    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, codec::DecodeError>) {
         let Ok(Reencoded { bytes: made, is_same_value }) = reencode(value) else { return };
         assert!(made.len() <= value.len(), "it grew from {} to {} bytes", value.len(), made.len());
         assert!(is_same_value, "another value is read back");
@@ -187,10 +183,10 @@ pub(super) mod apply {
             // Damage some bytes of the envelope, as if in transit from another node, and use it if it still decodes.
             (11, _) => {
                 let good = world.envelope(world::mixed_command_of(raw));
-                let mut bytes = base::codec::encode_envelope(&good);
+                let mut bytes = codec::encode_envelope(&good);
                 let at = (usize::from(what) * 7 + usize::from(raw[0])) % bytes.len();
                 bytes[at] ^= raw[7];
-                base::codec::decode_envelope(&bytes).unwrap_or(good)
+                codec::decode_envelope(&bytes).unwrap_or(good)
             }
             (10, _) => {
                 let mut paths = on_each_path(world::mixed_command_of(raw), what.into());
@@ -224,7 +220,7 @@ pub(super) mod apply {
         for envelopes in log.chunks(group) {
             let mut overlay = Overlay::new(&rows);
             for envelope in envelopes {
-                let envelope = base::codec::decode_envelope(&base::codec::encode_envelope(envelope)).unwrap();
+                let envelope = codec::decode_envelope(&codec::encode_envelope(envelope)).unwrap();
                 let applied = plantao_node_rules::apply(&overlay, LogId { term: 1, index }, &envelope).unwrap();
                 other = chained(&other, index, &envelope, &applied.outcome);
                 overlay.write(applied.changes);
@@ -238,7 +234,7 @@ pub(super) mod apply {
 
     fn chained(link: &[u8; 32], index: u64, envelope: &Envelope, outcome: &Outcome) -> [u8; 32] {
         let at = LogId { term: 1, index };
-        base::digest::chain(link, at, &base::codec::encode_envelope(envelope), &base::codec::encode_outcome(outcome))
+        base::digest::chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
     }
 
     /// Asserts that nothing written is taken back, and that a refusal changes only stored outcomes and the audit trail.
@@ -294,7 +290,7 @@ pub(super) mod apply {
     macro_rules! versioned {
         ($($row:ident),*) => {$(impl Row for rows::$row {
             fn read(bytes: &[u8]) -> Self {
-                base::codec::decode_row(bytes).unwrap()
+                codec::decode_row(bytes).unwrap()
             }
         })*};
     }
@@ -307,7 +303,7 @@ pub(super) mod apply {
             .rows()
             .iter()
             .filter(|(key, _)| key.first() == Some(&prefix::APPOINTMENT))
-            .map(|(_, value)| base::codec::decode_row::<rows::AppointmentRow>(value).unwrap())
+            .map(|(_, value)| codec::decode_row::<rows::AppointmentRow>(value).unwrap())
             .filter(|row| matches!(row.state, Booked | Arrived | Closed))
             .collect();
         for (n, one) in held.iter().enumerate() {
@@ -328,10 +324,10 @@ pub(super) mod apply {
         let entries: BTreeMap<_, _> =
             view.rows().iter().filter(|(key, _)| key.first() == Some(&prefix::AUDIT)).collect();
         let mut previous = [0; 32];
-        let runs = entries.values().map(|value| base::codec::decode_row::<clinic::audit::AuditRun>(value).unwrap().0);
+        let runs = entries.values().map(|value| codec::decode_row::<clinic::audit::AuditRun>(value).unwrap().0);
         for (sequence, entry) in (1..).zip(runs.flatten()) {
             assert_eq!((entry.sequence, entry.previous), (sequence, previous), "the trail has a gap");
-            previous = base::digest::of_bytes(&base::codec::encode_row(&entry));
+            previous = base::digest::of_bytes(&codec::encode_row(&entry));
         }
     }
 }

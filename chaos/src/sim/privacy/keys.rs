@@ -87,8 +87,8 @@ impl KeyCheckState {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_rules::base::codec::encode_row;
     use plantao_node_rules::cluster::ClusterRow;
+    use plantao_node_rules::codec::encode_row;
     use plantao_node_rules::rows::WrappedKey;
     use plantao_node_rules::{Changes, ClusterId, ClusterTime, KeyId, MemView, NodeId, Sealed};
 

@@ -13,7 +13,7 @@ use plantao_proto::public::v1::{self, BatchMode};
 use plantao_text::Phrase;
 
 const _: () = assert!(limits::BATCH_WRITES_MAX == Batch::PARTS_MAX);
-const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_node_rules::base::codec::ENTRY_BYTES_MAX);
+const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_node_rules::codec::ENTRY_BYTES_MAX);
 
 /// Parses the batch's mode. Also checks the batch's size, as far as that is known before encryption.
 pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping, Error> {

@@ -18,8 +18,8 @@
 
 use super::ReadEvent;
 use plantao_node_rules::JournalId;
-use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_rules::codec;
 use plantao_node_store::crypto::JournalCipher;
 use plantao_node_store::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,

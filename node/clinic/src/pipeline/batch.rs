@@ -6,7 +6,7 @@
 
 use crate::pipeline::{Error, Requests, WriteResult, node_envelope};
 use futures_util::future::try_join_all;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
 use plantao_node_rules::{Actor, Command, Envelope, Outcome};
 

@@ -11,7 +11,7 @@ use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{ClusterTime, NodeId, rows};

@@ -13,7 +13,7 @@ use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_raft::consensus::MemberStatus;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
 use plantao_node_rules::rows;

@@ -5,7 +5,7 @@
 use minicbor::{Decode, Encode};
 use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_rules::ClusterTime;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::ops::notices::{MailSettings, Notice, Password};
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use std::path::PathBuf;

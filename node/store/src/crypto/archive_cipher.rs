@@ -8,7 +8,8 @@
 //! All keys are derived, so a cluster of any format level has them without a log entry. Encryption proves nothing about a file's
 //! author; the archive's signed heads do.
 
-use super::frame::{DataKey, FrameContext, FrameOwner, Kind, open, seal};
+use super::data_key::DataKey;
+use super::frame::{FrameContext, FrameOwner, Kind, open, seal};
 use super::keys::{RootKey, StorageKey};
 use hkdf::Hkdf;
 use plantao_net::archive::Signer;

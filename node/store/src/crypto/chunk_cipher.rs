@@ -10,7 +10,8 @@
 //! in order, and each id is the digest of its frame (docs/decisions/storage.md). Equal bytes of two patients give
 //! different frames, because `key.id` differs.
 
-use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open_in_place, seal};
+use super::data_key::DataKey;
+use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open_in_place, seal};
 use bytes::Bytes;
 use plantao_node_types::{ChunkId, ClusterId};
 

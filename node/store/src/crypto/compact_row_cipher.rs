@@ -8,7 +8,7 @@
 //! Each `k` seals one message; docs/decisions/security.md argues why.
 
 use super::aead::{self, TAG_BYTES};
-use super::frame::DataKey;
+use super::data_key::DataKey;
 use crate::storage::state::row_cipher::RowDecryptError;
 use plantao_node_types::{ClusterId, NodeId};
 use zeroize::Zeroizing;

@@ -12,14 +12,11 @@
 //! supplies it, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
 
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
-use super::generations::KeyVersions;
-use hkdf::Hkdf;
-use plantao_node_base::entropy::{Entropy, random};
+use super::data_key::{DataKey, expand};
 use plantao_node_types::keys::KeyOwner;
 use plantao_node_types::{ClusterId, KeyId, NodeId, PatientId, UnitId};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
-use std::sync::Arc;
 use subtle::ConstantTimeEq;
 use zeroize::{Zeroize, Zeroizing};
 
@@ -208,77 +205,10 @@ pub enum DecryptError {
     Padding,
 }
 
-/// A key that seals messages, with the subkeys expanded from it. Wiped when dropped; it has no `Debug` and no `Clone`.
-pub struct DataKey {
-    id: KeyId,
-    version: u32,
-    material: Zeroizing<[u8; 32]>,
-    /// Holds the HMAC key schedule, so that a message needs no key setup.
-    enc: Hkdf<Sha256>,
-    identity: Zeroizing<[u8; 32]>,
-    /// Derives the other versions of the owner's key, in a cluster that has rotated its keys.
-    versions: Option<Arc<KeyVersions>>,
-}
-
 impl DataKey {
-    /// The version of a key that was never replaced.
-    pub const FIRST_VERSION: u32 = 1;
-
-    pub fn generate(entropy: &dyn Entropy) -> Self {
-        Self::from_material(Zeroizing::new(random(entropy)), Self::FIRST_VERSION)
-    }
-
-    /// Builds a key from 32 uniformly random bytes. The id is derived from them, so equal keys have equal ids, and a wrong key
-    /// can be distinguished from a damaged frame.
-    pub fn from_material(material: Zeroizing<[u8; 32]>, version: u32) -> Self {
-        let schedule = schedule(&material);
-        let mut enc = Zeroizing::new([0; 32]);
-        let mut identity = Zeroizing::new([0; 32]);
-        let mut id = [0; 16];
-        expand(&schedule, &[b"plt1 enc"], &mut *enc);
-        expand(&schedule, &[b"plt1 id"], &mut *identity);
-        expand(&schedule, &[b"plt1 key id"], &mut id);
-        Self { id: KeyId::from_bytes(id), version, enc: self::schedule(&enc), material, identity, versions: None }
-    }
-
-    pub(super) fn with_versions(self, versions: Arc<KeyVersions>) -> Self {
-        Self { versions: Some(versions), ..self }
-    }
-
     /// Derives the version of this key that encrypted `frame`, if that version differs from this one.
     pub fn version_of(&self, frame: &[u8]) -> Option<Self> {
         self.other_version(frame_key_id(frame).ok()?.1)
-    }
-
-    fn other_version(&self, version: u32) -> Option<Self> {
-        self.versions.as_ref().filter(|_| version != self.version)?.version(version)
-    }
-
-    /// Returns the key's id, which is not secret.
-    pub fn id(&self) -> KeyId {
-        self.id
-    }
-
-    /// Returns the version of the owner's key, which starts at 1 and is not secret.
-    pub fn version(&self) -> u32 {
-        self.version
-    }
-
-    /// Returns the raw key, so that another key can wrap it.
-    pub(super) fn material(&self) -> &[u8; 32] {
-        &self.material
-    }
-
-    /// Derives a secret for another kind of key. Each `label` gives an independent secret.
-    pub(super) fn derive(&self, label: &[u8]) -> Zeroizing<[u8; 32]> {
-        let mut secret = Zeroizing::new([0; 32]);
-        expand(&schedule(&self.material), &[label], &mut *secret);
-        secret
-    }
-
-    /// The subkey for keyed digests (`DEK.id`): tags, tokens, the `uniq` of chunks.
-    pub(super) fn identity(&self) -> &[u8; 32] {
-        &self.identity
     }
 }
 
@@ -293,8 +223,8 @@ pub fn seal(key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8], uniq: &
     frame.extend_from_slice(&MAGIC);
     frame.push(ALGORITHM);
     frame.push(context.kind as u8);
-    frame.extend_from_slice(key.id.as_bytes());
-    frame.extend_from_slice(&key.version.to_be_bytes());
+    frame.extend_from_slice(key.id().as_bytes());
+    frame.extend_from_slice(&key.version().to_be_bytes());
     frame.extend_from_slice(uniq);
     let mut associated_data = AssociatedData::new(&frame, context);
     let secrets = message_secrets(key, &associated_data);
@@ -353,7 +283,7 @@ fn verify_frame_head(
     }
     let other = key.other_version(fields.key_version);
     let key = other.as_ref().unwrap_or(key);
-    if fields.key_id != key.id || fields.key_version != key.version {
+    if fields.key_id != key.id() || fields.key_version != key.version() {
         return Err(DecryptError::KeyMismatch { found: fields.key_id, version: fields.key_version });
     }
     let mut associated_data = AssociatedData::new(fields.header, context);
@@ -395,14 +325,6 @@ fn unpad(plaintext: &mut Vec<u8>) -> Result<(), DecryptError> {
     // The cut-off tail stays in the buffer's spare capacity, and is wiped when the buffer is dropped.
     plaintext.truncate(length);
     Ok(())
-}
-
-fn schedule(key: &[u8; 32]) -> Hkdf<Sha256> {
-    Hkdf::from_prk(key).expect("32 bytes are a whole SHA-256 output")
-}
-
-fn expand(schedule: &Hkdf<Sha256>, info: &[&[u8]], out: &mut [u8]) {
-    schedule.expand_multi_info(info, out).expect("at most 64 bytes are asked for");
 }
 
 /// The key and the commitment of one message.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::crypto::UniqSource;
-use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_base::entropy::{SystemEntropy, random};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -73,7 +73,7 @@ fn frames_match_the_published_vectors() {
         let material: [u8; 32] = unhex(&vector["key"]).try_into().unwrap();
         let key = DataKey::from_material(Zeroizing::new(material), vector["key version"].parse().unwrap());
         assert_eq!(hex(key.id().as_bytes()), vector["key id"]);
-        assert_eq!(hex(&*key.identity), vector["key.id"]);
+        assert_eq!(hex(key.identity()), vector["key.id"]);
         let object = unhex(&vector["object id"]);
         let kind = Kind::from_code(vector["kind"].parse().unwrap()).unwrap();
         let context = FrameContext {
@@ -347,7 +347,7 @@ fn vectors_are_printed() {
         let context = FrameContext { owner, object, object_version: version, kind, schema: 1, ..context(kind) };
         let uniq = [u8::try_from(i).unwrap() + 1; 32];
         println!("```plt1-vector\nkey            = {}\nkey version    = 1", hex(&material));
-        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(&*key.identity));
+        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(key.identity()));
         println!("uniq           = {}\ncluster id     = {}", hex(&uniq), hex(context.cluster.as_bytes()));
         println!(
             "owner          = {}",

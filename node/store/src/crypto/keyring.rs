@@ -8,8 +8,8 @@
 mod rotation;
 
 use super::archive_cipher::ArchiveKeys;
-use super::frame::{DataKey, DecryptError, FrameContext, frame_key_id, open, seal};
-use super::generations::RotationSecrets;
+use super::data_key::{DataKey, RotationSecrets};
+use super::frame::{DecryptError, FrameContext, frame_key_id, open, seal};
 use super::keys::{EpochKey, KEY_BYTES, RootKey, UnwrapError};
 use super::uniq::UniqSource;
 use hmac::{Hmac, KeyInit, Mac};

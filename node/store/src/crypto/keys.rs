@@ -9,7 +9,8 @@
 //!
 //! Each key's id is derived from the key, so unwrapping also checks that the frame holds the key that its id announces.
 
-use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, open, seal};
+use super::data_key::DataKey;
+use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, open, seal};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::keys::{KeyOwner, Sealed, WrappedKey};
 use plantao_node_types::{ClusterId, KeyId};

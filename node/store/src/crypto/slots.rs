@@ -14,7 +14,8 @@
 //! The digest distinguishes a damaged slot from a wrong secret, but only the encryption protects the key. `slot_file` reads and
 //! writes the files, and `slot_source` fetches the secret.
 
-use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open, seal};
+use super::data_key::DataKey;
+use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open, seal};
 use super::keys::{KEY_BYTES, RootKey, StorageKey};
 use super::recovery_key::RecoveryKey;
 use super::slot_source::SlotSecret;

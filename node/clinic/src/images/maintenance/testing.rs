@@ -72,7 +72,7 @@ pub(crate) struct Rows(pub(crate) MemView);
 
 impl Rows {
     fn put<T: minicbor::Encode<()>>(&mut self, key: Vec<u8>, row: &T) {
-        self.0.write(&Changes::from([(key, Some(base::codec::encode_row(row)))]));
+        self.0.write(&Changes::from([(key, Some(codec::encode_row(row)))]));
     }
 
     /// Adds a node with a registered chunk directory.

@@ -11,7 +11,7 @@ use super::erasures::ErasureLists;
 use super::error::ReadError;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_clinic::patients::erasure_tokens::missing_erasure_tokens;
-use plantao_node_rules::base::codec;
+use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey, prefix};
 use plantao_node_rules::security::rotation;
 use plantao_node_rules::{Changes, ClusterId, ClusterTime, KeyId, MemView, Overlay, View, ViewFault, rows};

@@ -7,9 +7,9 @@
 //! No rule decrypts a frame, so replay works with placeholders. The digest is the row's share of the state's content digest, so a
 //! replay can check its rows against the node's even if a key is gone.
 
-use plantao_node_rules::base::codec;
 use plantao_node_rules::base::view::Row;
 use plantao_node_rules::clinic::patients::RegisterPatient;
+use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{Command, Sealed, rows};
 use plantao_node_store::storage::state::digest;

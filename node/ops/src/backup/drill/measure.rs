@@ -3,8 +3,9 @@
 use super::DrillError;
 use super::sandbox::RestoredSummary;
 use plantao_node_clinic::scan::ItemCounts;
-use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::DrillMeasurement;
 use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::security::computers;

@@ -49,7 +49,7 @@ fn rows_of_images() -> Changes {
             voter: true,
         };
         let row = cluster::NodeRow { description, joined_at: at, root_handed: keyed };
-        put(rows::node_key(NodeId(node)), base::codec::encode_row(&row));
+        put(rows::node_key(NodeId(node)), codec::encode_row(&row));
         let store = StoreRow {
             incarnation: incarnation(node),
             disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
@@ -59,7 +59,7 @@ fn rows_of_images() -> Changes {
             expected: rows::ChunkTotals::default(),
             received: rows::ChunkTotals::default(),
         };
-        put(rows::store_key(NodeId(node)), base::codec::encode_row(&store));
+        put(rows::store_key(NodeId(node)), codec::encode_row(&store));
     }
     for image in 1..=IMAGES {
         let upload = UploadId::from_bytes([image; 16]);
@@ -83,15 +83,15 @@ fn rows_of_images() -> Changes {
             lease_until: at,
             state: UploadState::Committed(at),
         };
-        put(rows::upload_key(upload), base::codec::encode_row(&row));
-        put(rows::image_key(row.image), base::codec::encode_row(&ImageRow::of(upload, &row, at)));
+        put(rows::upload_key(upload), codec::encode_row(&row));
+        put(rows::image_key(row.image), codec::encode_row(&ImageRow::of(upload, &row, at)));
         let chunks = vec![ChunkEntry { chunk, stored_bytes: 200 }];
         let part = PartRow { digest: clinic::images::part_digest(upload, 0, &chunks), chunks, epoch: 0 };
-        put(rows::part_key(of), base::codec::encode_row(&part));
-        put(rows::chunk_key(chunk, of), base::codec::encode_row(&ChunkRow { stored_bytes: 200 }));
+        put(rows::part_key(of), codec::encode_row(&part));
+        put(rows::chunk_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
         for (node, ..) in NODES.iter().filter(|(node, ..)| *node != 3 || image != IMAGES) {
             let row = ReceiptRow { incarnation: incarnation(*node), gc_epoch: 0, at };
-            put(rows::receipt_key(of, NodeId(*node)), base::codec::encode_row(&row));
+            put(rows::receipt_key(of, NodeId(*node)), codec::encode_row(&row));
         }
     }
     changes

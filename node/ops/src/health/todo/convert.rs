@@ -8,9 +8,8 @@ use plantao_messages::Lang;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::todo::todo_decisions;
 use plantao_proto::admin::v1::{TodoItem, Warning};
+use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
-
-pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
 
 /// One entry of the list.
 pub(crate) struct TodoEntry {

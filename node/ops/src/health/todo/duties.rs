@@ -1,6 +1,5 @@
 //! The tasks that follow from the rows: the routine, and what a rotation or an erasure has left to do.
 
-use super::convert::OPEN_QUESTIONS;
 use crate::backup::copies::Backup;
 use crate::backup::drill::DRILLS_READ_MAX;
 use crate::erasure::{ErasureReport, KeyLocationState, exposure_ended_at, left_at, rotated_at};
@@ -25,6 +24,7 @@ use plantao_node_rules::security::privacy::{
     CancellationCause, ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder,
 };
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! Blocked time, such as a break, a holiday or a repair. All blocks of one professional or room share a row, so checking a
 //! booking costs two extra reads and no scan. An *encaixe* (deliberate overbooking) ignores blocks.
 
-use super::vacancy::first_overlap;
+use super::overlap::first_overlap;
 use crate::base::id::{AppointmentId, RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{View, ViewFault};

@@ -16,6 +16,7 @@ mod amend;
 mod arrival;
 pub mod blocks;
 mod commands;
+mod overlap;
 mod put;
 mod restore;
 mod rights;
@@ -32,9 +33,8 @@ pub use amend::{AmendAppointment, BookingAmendment};
 pub use arrival::{check_in, is_same_visit};
 pub use blocks::{Block, BlockTime, blocks};
 pub use commands::{Book, ChangeAppointmentState, MoveAppointment, is_allowed_transition};
+pub use overlap::first_overlap;
 pub use put::PutAppointment;
 pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, ReturnAppointments};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
-pub use vacancy::{
-    SlotConflict, first_conflict, first_overlap, free_starts, is_retired, restore_conflicts, takes_slot,
-};
+pub use vacancy::{SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot};

@@ -1,6 +1,7 @@
 //! Checks that a slot's unit, professional and room exist and are free.
 
-use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentRow, AppointmentVersionRow, Occupancy};
+use super::overlap::first_overlap;
+use super::rows::{self, AgendaCursor, AppointmentRow, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
@@ -25,22 +26,6 @@ pub struct SlotConflict {
     /// The id of the booking or block.
     pub holder: AppointmentId,
     pub until: ClusterTime,
-}
-
-/// Returns the resource's earliest held booking that overlaps `interval`, ignoring `except`. Ties go to the smaller id.
-pub fn first_overlap(
-    view: &dyn View,
-    resource: Resource,
-    interval: Interval,
-    except: Option<AppointmentId>,
-) -> Result<Option<AgendaEntry>, ViewFault> {
-    let interval = match planted(Bug::ClosedInterval) {
-        true => Interval { end: ClusterTime::saturating_from_millis(interval.end.millis() + 1), ..interval },
-        false => interval,
-    };
-    // Two entries are fetched, because the first may be `except`.
-    let first = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
-    Ok(first.into_iter().find(|entry| Some(entry.appointment) != except))
 }
 
 /// Whether the unit, the professional or the room of a slot was retired before the slot's end.

@@ -1,19 +1,13 @@
 //! The audit trail's hash chain: appending an entry, and verifying that no entry is missing or changed.
 
 use super::rows::{self, AuditHead, AuditPosition};
-use super::run::{HashedRun, RUN_ENTRIES_MAX};
+use super::run::{HashedRun, RUN_ENTRIES_MAX, entry_digest};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{Changes, View, ViewFault};
-use crate::base::{cbor, digest};
 use crate::model::audit_entry::AuditEntry;
 use crate::model::level::{LEVEL_6, level};
 use crate::model::row::{mark, put};
 use plantao_text::text;
-
-/// Computes the digest that the next entry stores in `previous`.
-pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
-    digest::of_bytes(&cbor::encode_row(entry))
-}
 
 /// Returns the audit trail's digest after log entry `index`, which `view` must have applied. `None` if the entries around that
 /// index do not chain, so that a missing row is never mistaken for another timeline.

@@ -18,6 +18,6 @@ pub(crate) use rights::scope;
 
 pub use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 pub use by_patient::{OPENED_AGENDA_MS_MAX, visit_patient_audit};
-pub use chain::{ChainFault, entry_digest, verify_chain};
+pub use chain::{ChainFault, verify_chain};
 pub use commands::{NoteReads, READS_MAX, ReadNote};
-pub use run::AuditRun;
+pub use run::{AuditRun, entry_digest};

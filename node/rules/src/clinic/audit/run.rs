@@ -6,7 +6,7 @@
 //! ```
 //! A run of one entry has no count. Below format level 6, every run has one entry.
 
-use super::chain::entry_digest;
+use crate::base::{cbor, digest};
 use crate::model::audit_entry::AuditEntry;
 use minicbor::data::Type;
 use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
@@ -28,6 +28,11 @@ macro_rules! for_fields {
         let _ = |AuditEntry { $($field: _),* }| ();
         $($each!($field, 1_u16 << $bit);)*
     }};
+}
+
+/// Computes the digest that the next entry stores in `previous`.
+pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
+    digest::of_bytes(&cbor::encode_row(entry))
 }
 
 fn expected_after(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {

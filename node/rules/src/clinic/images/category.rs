@@ -10,7 +10,6 @@
 
 use super::manifest::MediaType;
 use super::rows::{ImageRow, UploadRow};
-use super::upload::NewImage;
 use crate::base::id::{ImageId, PatientId};
 use crate::model::audit_entry::{Module, Object};
 use crate::ops::keys::rows::KeyOwner;
@@ -30,7 +29,7 @@ pub enum FileCategory {
 }
 
 impl FileCategory {
-    const fn classify(media_type: MediaType, patient: Option<PatientId>) -> Self {
+    pub(super) const fn classify(media_type: MediaType, patient: Option<PatientId>) -> Self {
         match (media_type, patient) {
             (MediaType::Document, Some(_)) => Self::Documents,
             (MediaType::Document, None) => Self::UnitDocuments,
@@ -56,7 +55,8 @@ impl FileCategory {
     }
 }
 
-macro_rules! shelved {
+/// Gives the methods of a file to each type that has its `media_type`, `patient`, `unit` and `kind`.
+macro_rules! file_methods {
     ($($file:ident),*) => {$(
         impl $file {
             /// Whether this is an image, a patient's document or a unit's.
@@ -76,4 +76,6 @@ macro_rules! shelved {
         }
     )*};
 }
-shelved!(NewImage, UploadRow, ImageRow);
+pub(super) use file_methods;
+
+file_methods!(UploadRow, ImageRow);

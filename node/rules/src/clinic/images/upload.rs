@@ -2,7 +2,7 @@
 //!
 //! A lease is given as a duration, so the sender's clock does not matter. Progress renews it, for seven days at most.
 
-use super::category::FileCategory;
+use super::category::{CONSENT_FORM_KIND, FileCategory, file_methods};
 use super::consent::check_consent;
 use super::limits::{
     EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease, check_placement,
@@ -24,6 +24,7 @@ use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, mark, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
+use crate::ops::keys::rows::KeyOwner;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -65,6 +66,8 @@ pub struct NewImage {
     #[n(10)]
     pub tokens: IdentifierTokens,
 }
+
+file_methods!(NewImage);
 
 impl NewImage {
     /// Whether this is an image that names no consent.

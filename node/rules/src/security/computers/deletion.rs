@@ -4,7 +4,7 @@
 //! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
 
 use super::accounts::authorized_computer;
-use super::files::{into_effects, put_in_use, quota_charge};
+use super::files::{into_effects, quota_charge, reinstate, remove_from_deleted_index};
 use super::rights::{computer_rule_basics, load_active_computer, load_computer};
 use super::rows::{self, ComputerRow, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage};
 use super::snapshots::last_complete_snapshot;
@@ -219,25 +219,6 @@ fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: F
     if kind != FileKind::Pack {
         edit.delete(rows::in_use_key(computer.id, kind, row.number));
     }
-}
-
-fn remove_from_deleted_index(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: FileKind, row: &FileRow) {
-    let Some(at) = row.deleted_at else { return };
-    edit.delete(rows::deleted_key(computer.id, at, row.number));
-    computer.deleted_files = computer.deleted_files.saturating_sub(1);
-    computer.deleted_bytes = computer.deleted_bytes.saturating_sub(quota_charge(kind, row.bytes));
-}
-
-/// Makes a deleted file visible to restic again. An index file from before a repair marks the repository as damaged again.
-pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
-    if file.kind == FileKind::Index && row.number < computer.intact_index_from {
-        computer.damage.get_or_insert(RepositoryDamage::default());
-    }
-    if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
-        computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(PruneDeletions::OnlyPacks);
-    }
-    remove_from_deleted_index(edit, computer, file.kind, &row);
-    put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
 }
 
 /// Deletes a file's rows permanently. The garbage collection in `images` then deletes its chunks.

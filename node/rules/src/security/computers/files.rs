@@ -2,9 +2,11 @@
 //! disk.
 
 use super::accounts::authorized_computer;
-use super::deletion::reinstate;
 use super::rights::right_on_computer;
-use super::rows::{self, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, SnapshotFlaw};
+use super::rows::{
+    self, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage,
+    SnapshotFlaw,
+};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::images;
 use crate::clinic::images::BackupUpload;
@@ -197,4 +199,28 @@ pub(super) fn into_effects(kind: FileKind, edit: Edit<'_>) -> Effects {
         FileKind::Config | FileKind::Key | FileKind::Snapshot => Effects::changed(1, edit.into_changes()),
         FileKind::Lock | FileKind::Index | FileKind::Pack => Effects::unaudited(edit.into_changes()),
     }
+}
+
+pub(super) fn remove_from_deleted_index(
+    edit: &mut Edit<'_>,
+    computer: &mut ComputerRow,
+    kind: FileKind,
+    row: &FileRow,
+) {
+    let Some(at) = row.deleted_at else { return };
+    edit.delete(rows::deleted_key(computer.id, at, row.number));
+    computer.deleted_files = computer.deleted_files.saturating_sub(1);
+    computer.deleted_bytes = computer.deleted_bytes.saturating_sub(quota_charge(kind, row.bytes));
+}
+
+/// Makes a deleted file visible to restic again. An index file from before a repair marks the repository as damaged again.
+pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
+    if file.kind == FileKind::Index && row.number < computer.intact_index_from {
+        computer.damage.get_or_insert(RepositoryDamage::default());
+    }
+    if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
+        computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(PruneDeletions::OnlyPacks);
+    }
+    remove_from_deleted_index(edit, computer, file.kind, &row);
+    put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
 }

@@ -224,7 +224,7 @@ proptest! {
         let found = |first: u8| world.rows.rows().iter().filter(move |(key, _)| key[0] == first);
         prop_assert_eq!(found(prefix::AGENDA).map(|(key, _)| key.clone()).collect::<BTreeSet<_>>(), marks);
         let found: BTreeMap<Vec<u8>, u64> = found(prefix::LONG_BOOKINGS)
-            .map(|(key, value)| (key.clone(), base::codec::decode_row(value).unwrap()))
+            .map(|(key, value)| (key.clone(), codec::decode_row(value).unwrap()))
             .collect();
         prop_assert_eq!(found, counts);
     }

@@ -227,9 +227,7 @@ impl ClusterModel {
 fn check_counters(view: &MemView) {
     let all = |prefix: u8| view.rows().range(vec![prefix]..vec![prefix + 1]);
     let uploads: Vec<(UploadId, UploadRow)> = all(rows::prefix::UPLOAD)
-        .map(|(key, value)| {
-            (UploadId::from_bytes(key[1..].try_into().unwrap()), base::codec::decode_row(value).unwrap())
-        })
+        .map(|(key, value)| (UploadId::from_bytes(key[1..].try_into().unwrap()), codec::decode_row(value).unwrap()))
         .collect();
     let in_state = |wanted: fn(UploadState) -> bool| uploads.iter().filter(|(_, row)| wanted(row.state)).count();
     let head = rows::images_head(view).unwrap();

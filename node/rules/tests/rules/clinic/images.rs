@@ -161,8 +161,8 @@ fn image_status_follows_its_least_copied_part() {
     for part in [1, 0] {
         let chunks = parts[part as usize].clone();
         let command = Command::PutManifestPart(PutManifestPart { upload: upload(1), part, chunks });
-        let bytes = base::codec::encode_envelope(&world.envelope(command.clone())).len();
-        assert!(bytes < base::codec::ENTRY_BYTES_MAX / 2, "{bytes} bytes in an entry");
+        let bytes = codec::encode_envelope(&world.envelope(command.clone())).len();
+        assert!(bytes < codec::ENTRY_BYTES_MAX / 2, "{bytes} bytes in an entry");
         send_all(&mut world, command);
     }
     send_all(&mut world, put_receipts(&[of(0, 1), of(0, 2), of(0, 3), of(1, 1)]));

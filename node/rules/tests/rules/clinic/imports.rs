@@ -296,7 +296,7 @@ fn import_commands_are_refused_outside_an_import_and_wrappers_do_not_nest() {
     assert_eq!(world.send(Command::WithdrawPatient(WithdrawPatient(patient(4)))), invalid);
     assert_eq!(world.send(add_record(1, 1, 1).for_import(import(1), ImportAction::Retract)), invalid);
     let nested = world.envelope(within(1, add_record(1, 1, 1)).for_import(import(1), ImportAction::Write));
-    assert!(base::codec::decode_envelope(&base::codec::encode_envelope(&nested)).is_err());
+    assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
     let too_early = World::newest().send(Command::NoteImport(note(1)));
     assert_eq!(too_early, rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }

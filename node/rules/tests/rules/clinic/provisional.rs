@@ -141,7 +141,7 @@ fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
     assert_eq!(refused, rejected(Rejection::Invalid { field: model::outcome::Field::Kind }));
 
     let nested = World::empty().envelope(deliver(1, deliver(2, booking())));
-    assert!(base::codec::decode_envelope(&base::codec::encode_envelope(&nested)).is_err());
+    assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
 }
 
 #[test]

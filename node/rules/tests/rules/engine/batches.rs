@@ -167,7 +167,7 @@ fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
     let inner = batch(BatchGrouping::Each, vec![write(add_record(1, 1, 1))]);
     let imported = inner.clone().for_import(ImportId::default(), clinic::imports::ImportAction::Write);
     for nested in [batch(BatchGrouping::Each, vec![write(inner.clone())]), imported] {
-        assert!(base::codec::decode_envelope(&base::codec::encode_envelope(&world.envelope(nested))).is_err());
+        assert!(codec::decode_envelope(&codec::encode_envelope(&world.envelope(nested))).is_err());
     }
     assert_eq!(World::newest().send(inner), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
@@ -186,7 +186,7 @@ fn batches_and_the_wait_for_images_decode_strictly_and_match_the_golden_file() {
     let commands = vec![batch(BatchGrouping::Each, parts), Command::EndImageWait(EndImageWait)];
     let mut text = printed(commands.clone(), vec![Rejection::BatchBroken]);
     let outcome = world.send(commands[0].clone());
-    assert_eq!(base::codec::decode_outcome(&base::codec::encode_outcome(&outcome)).unwrap(), outcome);
+    assert_eq!(codec::decode_outcome(&codec::encode_outcome(&outcome)).unwrap(), outcome);
     world.rows.write(&begin_image_wait(&world.rows).unwrap());
     print_rows(&mut text, &world, |first| [prefix::OUTCOME, prefix::IMAGE_WAIT].contains(&first));
     assert_eq!(text, include_str!("../../batches.golden"), "the file now:\n{text}");

@@ -6,9 +6,9 @@
 use crate::formats::released::cbor;
 use crate::formats::released::number;
 use crate::world::*;
-use plantao_node_rules::base::codec::{decode_envelope, encode_envelope, encode_outcome, encode_row};
 use plantao_node_rules::clinic::audit::NoteReads;
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::codec::{decode_envelope, encode_envelope, encode_outcome, encode_row};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::ops::leadership::{

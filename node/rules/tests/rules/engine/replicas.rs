@@ -40,8 +40,8 @@ proptest! {
             let mut rows = truth[n].clone();
             let applied = apply(&rows, at, envelope).unwrap();
             rows.write(&applied.changes);
-            let bytes = base::codec::encode_envelope(envelope);
-            chain.push(base::digest::chain(&chain[n], at, &bytes, &base::codec::encode_outcome(&applied.outcome)));
+            let bytes = codec::encode_envelope(envelope);
+            chain.push(base::digest::chain(&chain[n], at, &bytes, &codec::encode_outcome(&applied.outcome)));
             truth.push(rows);
             outcomes.push(applied.outcome);
         }
@@ -56,10 +56,10 @@ proptest! {
                 let mut overlay = Overlay::new(&rows);
                 for (place, envelope) in log.iter().enumerate().take(end).skip(n) {
                     let at = id_of(first + place as u64);
-                    let bytes = base::codec::encode_envelope(envelope);
-                    let applied = apply(&overlay, at, &base::codec::decode_envelope(&bytes).unwrap()).unwrap();
+                    let bytes = codec::encode_envelope(envelope);
+                    let applied = apply(&overlay, at, &codec::decode_envelope(&bytes).unwrap()).unwrap();
                     prop_assert_eq!(&applied.outcome, &outcomes[place]);
-                    link = base::digest::chain(&link, at, &bytes, &base::codec::encode_outcome(&applied.outcome));
+                    link = base::digest::chain(&link, at, &bytes, &codec::encode_outcome(&applied.outcome));
                     overlay.write(applied.changes);
                 }
                 let changes = overlay.into_changes();

@@ -19,7 +19,7 @@ fn each_sample(mut check: impl FnMut(&World, &Command)) {
         let mut world = if world.index == 0 { World::new() } else { world };
         for command in commands {
             let mut raised = world.clone();
-            raised.rows.write(&Changes::from([(rows::level_key(), Some(base::codec::encode_row(&level)))]));
+            raised.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&level)))]));
             check(&raised, &command);
             if let Some(opposite) = opposite(command.clone()) {
                 check(&raised, &opposite);

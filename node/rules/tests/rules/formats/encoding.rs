@@ -3,10 +3,10 @@
 
 use crate::ops::leadership::{leadership_samples, two_nodes};
 use crate::world::*;
-use plantao_node_rules::base::codec::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::audit::ReadNote;
 use plantao_node_rules::clinic::images::{ChunkEpoch, DropPart, FinishGc, RePlace};
+use plantao_node_rules::codec::*;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
 use plantao_node_rules::ops::members::CreateJoinToken;

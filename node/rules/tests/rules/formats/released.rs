@@ -6,7 +6,7 @@ use crate::formats::encoding::{check_row, outcomes};
 use crate::ops::{layout, leadership, recovery, upgrade};
 use crate::world::*;
 use minicbor::{Decode, Encode};
-use plantao_node_rules::base::codec::{decode_outcome, encode_outcome};
+use plantao_node_rules::codec::{decode_outcome, encode_outcome};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
 use plantao_node_rules::*;

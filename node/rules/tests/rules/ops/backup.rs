@@ -111,7 +111,7 @@ fn backed_up(volume: &str, connection: u64) -> CopyEvent {
 fn at_level(level: u32) -> World {
     let mut world = crate::ops::upgrade::three_node_world();
     let row = ops::upgrade::LevelRow { level, raised_at: time(world.now), by: person(1), reason: String::new() };
-    world.rows.write(&Changes::from([(rows::level_key(), Some(base::codec::encode_row(&row)))]));
+    world.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&row)))]));
     world
 }
 

@@ -2,8 +2,8 @@
 
 use crate::formats::encoding::{assert_strict_decoding, print_rows, printed};
 use crate::world::*;
-use plantao_node_rules::base::codec::*;
 use plantao_node_rules::cluster::NODES_MAX;
+use plantao_node_rules::codec::*;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::layout::{
     DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, ReleaseMember, effective_roles,

@@ -1,7 +1,7 @@
 //! Quorum recovery: which nodes are gone, whose copies no longer count, and the frozen encoding.
 
 use crate::world::*;
-use plantao_node_rules::base::codec::{decode_envelope, encode_envelope};
+use plantao_node_rules::codec::{decode_envelope, encode_envelope};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::recovery::{RECOVERIES_MAX, Recovery};

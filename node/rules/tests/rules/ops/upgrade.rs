@@ -3,7 +3,7 @@
 use crate::formats::encoding::{assert_strict_decoding, print_rows, printed};
 use crate::formats::released;
 use crate::world::*;
-use plantao_node_rules::base::codec::*;
+use plantao_node_rules::codec::*;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::ops::members::{ChangeMembers, CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::ops::upgrade;

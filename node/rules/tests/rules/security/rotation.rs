@@ -86,7 +86,7 @@ fn data_keys(world: &World) -> impl Iterator<Item = (KeyOwner, WrappedKey)> {
         .rows
         .rows()
         .iter()
-        .filter_map(|(key, value)| Some((rows::data_key_owner(key)?, base::codec::decode_row(value).unwrap())))
+        .filter_map(|(key, value)| Some((rows::data_key_owner(key)?, codec::decode_row(value).unwrap())))
 }
 
 fn has_former_epoch(world: &World) -> bool {

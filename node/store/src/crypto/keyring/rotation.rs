@@ -2,8 +2,8 @@
 
 use super::{ClusterKey, KeyCacheShard, KeyError, Keyring, read, write};
 use crate::crypto::archive_cipher::ArchiveKeys;
-use crate::crypto::frame::DataKey;
-use crate::crypto::generations::RotationSecrets;
+use crate::crypto::data_key::DataKey;
+use crate::crypto::data_key::RotationSecrets;
 use crate::crypto::keys::{EpochKey, KEY_BYTES, RootKey};
 use plantao_node_types::KeyId;
 use plantao_node_types::keys::{ClusterSigningKeys, KeyOwner, Sealed, SwitchKeys, Tag, WrappedKey};

@@ -67,7 +67,7 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
         by: actor(1),
         reason: String::new(),
     };
-    world.rows.write(&Changes::from([(rows::level_key(), Some(base::codec::encode_row(&level)))]));
+    world.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&level)))]));
     let mut theirs = objects_of_patients(&world);
     theirs.extend(lines.iter().map(|line| *line.patient.unwrap().as_bytes()));
 
