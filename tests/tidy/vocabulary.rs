@@ -62,6 +62,10 @@ fn identifiers(code: &str) -> BTreeSet<&str> {
     code.split(|c: char| !c.is_alphanumeric() && c != '_').collect()
 }
 
+fn has_name_after(code: &str, before: &str, name: &str) -> bool {
+    code.split(&format!("{before}{name}")).skip(1).any(|rest| rest.starts_with([' ', ':', ',', '|']))
+}
+
 /// The text of the line comments, without the names between backticks.
 fn comments(text: &str) -> String {
     let lines = text.lines().filter_map(|line| line.trim_start().strip_prefix("//"));
@@ -96,7 +100,10 @@ fn names_and_comments_have_no_former_word() {
                 continue;
             }
             let names = names.iter().filter(|(_, words)| has_word(words)).map(|(name, _)| *name);
-            let is_outer = |name: &str| OUTER_NAMES.contains(&name) || is_protobuf(name) || is_finding(name);
+            let is_local =
+                |name: &str| ["let ", "let mut ", "|"].iter().any(|before| has_name_after(&code, before, name));
+            let is_outer =
+                |name: &str| OUTER_NAMES.contains(&name) || is_protobuf(name) && !is_local(name) || is_finding(name);
             let mut uses = Vec::from_iter(names.filter(|name| !is_exempt(name) && !is_outer(name)));
             // Only a reader can tell the meanings of a word apart in a sentence.
             if other_meanings.is_empty() && has_word(&prose) {
