@@ -31,10 +31,12 @@ const ARROWS: &[(&str, &str)] = &[
     ("lib/net", "lib/formats proto"),
     ("lib/client", "lib/net"),
     ("lib/synthetic", "lib/client"),
-    ("lib/import/read", "lib/formats lib/import/words lib/text"),
-    ("lib/fhir", "lib/client lib/import/read lib/messages"),
+    ("lib/import/items", "lib/import/words lib/text"),
+    ("lib/fhir/read", "lib/import/items"),
+    ("lib/import/read", "lib/formats lib/fhir/read"),
+    ("lib/fhir", "lib/client lib/fhir/read lib/messages"),
     ("lib/privacy", "lib/fhir"),
-    ("lib/import", "lib/fhir"),
+    ("lib/import", "lib/fhir lib/import/read"),
     // The replication core. Nothing here reaches the rules, or the client with its typed calls.
     ("node/types", "lib/text"),
     ("node/base", "node/types lib/net"),
@@ -101,7 +103,9 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let mut found = Vec::new();
     // These crates have few dependencies, and should not wait for those of the other crates.
     let apart = [
+        "plantao-fhir-read",
         "plantao-formats",
+        "plantao-import-items",
         "plantao-import-read",
         "plantao-import-words",
         "plantao-node-rules",
@@ -184,17 +188,6 @@ fn cycles(mut imports: Imports) -> Vec<String> {
     }
 }
 
-/// The folders whose modules still import each other. The list only shrinks.
-const TANGLED: &[&str] = &[
-    "node/ops/src/health/todo",
-    "node/rules/src",
-    "node/rules/src/clinic/agenda",
-    "node/rules/src/clinic/audit",
-    "node/rules/src/clinic/images",
-    "node/rules/src/security/computers",
-    "node/store/src/crypto",
-];
-
 /// Each module below a `src` folder, outside tests, with its code.
 fn modules() -> BTreeMap<String, String> {
     let is_test = |path: &str| {
@@ -224,10 +217,5 @@ fn the_modules_of_a_folder_import_each_other_in_no_cycle() {
         }
     }
     assert!(imports.len() > 100, "only {} modules import another", imports.len());
-    let folder_of = |import: &str| import.split(' ').next().unwrap().rsplit_once('/').unwrap().0.to_owned();
-    let mut found = cycles(imports);
-    let tangled = BTreeSet::from_iter(found.iter().map(|import| folder_of(import)));
-    found.retain(|import| !TANGLED.contains(&&*folder_of(import)));
-    assert_none("modules that import each other", &found);
-    assert!(TANGLED.iter().all(|folder| tangled.contains(*folder)), "shorten TANGLED to {tangled:?}");
+    assert_none("modules that import each other", &cycles(imports));
 }

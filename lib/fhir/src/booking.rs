@@ -2,8 +2,8 @@
 
 use super::{parse_stored, redirect_reference, reference, resource, time};
 use plantao_client::Id;
-use plantao_import_read::Item;
-use plantao_import_read::fhir::{read_resource, referenced_id};
+use plantao_fhir_read::{read_resource, referenced_id};
+use plantao_import_items::item::Item;
 use plantao_net::id::{LabelKind, id_of};
 use plantao_proto::public::v1::AppointmentState;
 use serde_json::{Value, json};

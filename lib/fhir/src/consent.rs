@@ -3,9 +3,9 @@
 use super::{merge_objects, parse_stored, redirect_reference, reference, resource, time};
 use crate::zone::SourceZone;
 use plantao_client::Id;
-use plantao_import_read::PURPOSE_SYSTEM;
-use plantao_import_read::fhir::read_resource;
-use plantao_import_read::{ConsentAnswer, Item, Moment};
+use plantao_fhir_read::PURPOSE_SYSTEM;
+use plantao_fhir_read::read_resource;
+use plantao_import_items::item::{ConsentAnswer, Item, Moment};
 use plantao_proto::public::v1::Purpose;
 use serde_json::{Value, json};
 

@@ -24,8 +24,8 @@ pub use consent::{Consent, consent, objection, purpose_code};
 
 use data_encoding::BASE64;
 use plantao_client::Id;
-use plantao_import_read::is_cpf_system;
-use plantao_import_read::{CONFIRMED_URL, WRITTEN_URL};
+use plantao_fhir_read::is_cpf_system;
+use plantao_fhir_read::{CONFIRMED_URL, WRITTEN_URL};
 use plantao_net::time::{TIME_MS_MIN, format_rfc3339};
 use plantao_proto::public::v1::{Demographics, Image};
 use serde_json::value::{RawValue, to_raw_value};

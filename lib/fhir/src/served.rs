@@ -3,9 +3,9 @@
 
 use super::{Booking, Consent, Record, digits, reference, resource, time};
 use plantao_client::{Id, images};
-use plantao_import_read::Item;
-use plantao_import_read::fhir::read_resource;
-use plantao_import_read::is_cpf_system;
+use plantao_fhir_read::is_cpf_system;
+use plantao_fhir_read::read_resource;
+use plantao_import_items::item::Item;
 use plantao_import_words::columns;
 use plantao_proto::fhir::BOOKING_CHART_MEMBERS;
 use plantao_proto::public::v1;

@@ -2,7 +2,7 @@
 //! earlier, and the clinic would see the day before.
 
 use jiff::tz::TimeZone;
-use plantao_import_read::Moment;
+use plantao_import_items::item::Moment;
 use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, ZONE_DEFAULT, find_zone};
 
 /// The time zone in which a source's times without an offset are read.

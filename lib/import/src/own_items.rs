@@ -7,7 +7,7 @@ use crate::client::{ImportClient, id_from};
 use crate::ledger::ItemError;
 use bytes::Bytes;
 use data_encoding::BASE64;
-use plantao_import_read::WRITTEN_URL;
+use plantao_fhir_read::WRITTEN_URL;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use serde_json::Value;

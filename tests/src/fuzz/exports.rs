@@ -95,7 +95,7 @@ fn good_seeds(name: &str, seeds: &[&str]) -> Vec<Vec<u8>> {
 pub(super) mod fhir {
     use super::*;
     use plantao_fhir::validation::ValidResource;
-    use plantao_import_read::fhir::read_resource;
+    use plantao_fhir_read::read_resource;
 
     const NAME: &str = "records.ndjson";
 

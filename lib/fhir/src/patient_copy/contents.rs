@@ -17,7 +17,7 @@ use jiff::tz::TimeZone;
 use plantao_client::clinical::Allergy;
 use plantao_client::images::{document_extension, extension};
 use plantao_client::{Error, Id, patients};
-use plantao_import_read::values::may_name_allergy;
+use plantao_import_items::values::may_name_allergy;
 use plantao_net::time::{ZONE_DEFAULT, find_zone};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use plantao_text::Phrase;

@@ -1,7 +1,7 @@
 //! Derives the state of each medicine from a chart's records. The newest record decides.
 
 use super::RecordSummary;
-use plantao_import_read::values::key;
+use plantao_import_items::values::key;
 use plantao_proto::public::v1::RecordHead;
 use std::cmp::Reverse;
 

@@ -41,7 +41,7 @@ pub fn death(who: &plantao_proto::public::v1::Demographics) -> Option<String> {
 
 /// Returns the cluster's key for the title of a kept column. A long title is cut first, because a report has only its beginning.
 pub fn column_key(title: &str) -> String {
-    let mut key = plantao_import_read::values::key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
+    let mut key = plantao_import_items::values::key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
     key.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
     key.trim_end().to_owned()
 }

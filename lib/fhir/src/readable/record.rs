@@ -234,7 +234,7 @@ impl SummaryBuilder<'_> {
     /// Extracts the author that another cluster recorded. The extension's date and unit are dropped, because the record has them.
     fn read_author(&mut self, resource: &mut Map<String, Value>) {
         let Some(Value::Array(extensions)) = resource.get_mut("extension") else { return };
-        let Some(at) = extensions.iter().position(|it| it["url"] == plantao_import_read::WRITTEN_URL) else { return };
+        let Some(at) = extensions.iter().position(|it| it["url"] == plantao_fhir_read::WRITTEN_URL) else { return };
         let written = extensions.remove(at);
         let by = written["extension"].as_array().into_iter().flatten().find(|part| part["url"] == "by");
         by.and_then(|by| by["valueString"].as_str()).unwrap_or_default().clone_into(&mut self.summary.author);

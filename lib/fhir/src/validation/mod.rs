@@ -4,10 +4,10 @@
 
 mod shapes;
 
-use plantao_import_read::fhir::json::{Json, Object};
-use plantao_import_read::fhir::resource::{end_of, is_fhir_id, start_of};
-use plantao_import_read::fhir::split::compact;
-use plantao_import_read::item::Moment;
+use plantao_fhir_read::json::{Json, Object};
+use plantao_fhir_read::resource::{end_of, is_fhir_id, start_of};
+use plantao_fhir_read::split::compact;
+use plantao_import_items::item::Moment;
 use plantao_text::Phrase;
 use shapes::Member;
 
@@ -191,7 +191,7 @@ pub fn search_interval(text: &str) -> Option<(Moment, Moment)> {
     }
     let precision = jiff::SignedDuration::from_millis(if text.contains('.') { 1 } else { 1_000 });
     (is_instant(text) || is_instant(&format!("{text}Z")))
-        .then_some((start, plantao_import_read::values::dates::add_duration(start, precision)?))
+        .then_some((start, plantao_import_items::values::dates::add_duration(start, precision)?))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 use crate::ImportRun;
 use crate::ledger::ItemError;
 use crate::matching::roster::MatchState;
-use plantao_import_read::fhir::referenced_id;
+use plantao_fhir_read::referenced_id;
 use plantao_import_read::{ExportPosition, Fault, Patient};
 use plantao_proto::public::v1;
 use serde::Deserialize;

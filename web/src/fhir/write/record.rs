@@ -3,7 +3,7 @@
 use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
 use crate::common::time;
 use crate::fhir::issue::Issue;
-use plantao_import_read::fhir::read_resource;
+use plantao_fhir_read::read_resource;
 use plantao_import_read::{Item, Record};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;

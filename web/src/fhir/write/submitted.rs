@@ -7,7 +7,7 @@ use plantao_client::Id;
 use plantao_fhir::served;
 use plantao_fhir::served::Members;
 use plantao_fhir::validation::ValidResource;
-use plantao_import_read::fhir::read_resource;
+use plantao_fhir_read::read_resource;
 use plantao_import_read::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Fault, Item};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;

@@ -14,12 +14,13 @@ use crate::inventory::source::{ByteSource, FileWindow, fault_of};
 use crate::inventory::{Inventory, OpenError};
 use crate::item::{Attachment, AttachmentContent, AttachmentLocation, ExportEntry, Moment, PatientRef, Phase};
 use crate::limits::ExportLimits;
+use crate::media;
 use crate::outline::{PartOutline, ReadStatus};
 use crate::recognise::FileType;
 use crate::table::Corrections;
-use crate::{fhir, media};
 use part::{Opener, Part, PartReader, ReadMeter};
 use paths::PathIndex;
+use plantao_fhir_read::FhirReader;
 use std::fs::File;
 use std::io::{self, BufRead as _, Read as _, Write};
 use std::ops::ControlFlow;
@@ -55,7 +56,7 @@ pub struct Export {
     paths: PathIndex,
     /// The index of the first part of each file in `paths`.
     first_parts: Vec<u32>,
-    fhir: fhir::FhirReader,
+    fhir: FhirReader,
     limits: ExportLimits,
     corrections: Corrections,
 }

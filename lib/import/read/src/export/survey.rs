@@ -16,7 +16,8 @@ use crate::inventory::{Inventory, InventoryFile, OpenError, UniqueNames, ancesto
 use crate::item::{ExportEntry, PatientRef, Phase};
 use crate::outline::{Format, PartOutline, ReadStatus, TableKind};
 use crate::recognise::{FileType, names};
-use crate::{LINE_BYTES_MAX, encoding, fhir, folders, values};
+use crate::{LINE_BYTES_MAX, encoding, folders, values};
+use plantao_fhir_read::FhirReader;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 
@@ -47,7 +48,7 @@ pub(super) fn run(
         parts: Vec::new(),
         paths,
         first_parts: Vec::new(),
-        fhir: fhir::FhirReader::default(),
+        fhir: FhirReader::default(),
         limits: options.limits,
         corrections: options.corrections.clone(),
     };

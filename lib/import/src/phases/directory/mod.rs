@@ -16,7 +16,7 @@ use futures_util::TryStreamExt;
 use inactive::InactiveEntry;
 use plantao_client::error::Error;
 use plantao_fhir::zone::SourceZone;
-use plantao_import_read::fhir::referenced_id;
+use plantao_fhir_read::referenced_id;
 use plantao_import_read::values::key;
 use plantao_import_read::{DirectoryRef, ExportPosition, Fault, Item, Phase, Practitioner, Room, Unit};
 use plantao_net::id::{Id, LabelKind, id_of};

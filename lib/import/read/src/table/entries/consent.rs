@@ -4,12 +4,12 @@ use super::fields::{Field, RowFields};
 use crate::document;
 use crate::document::ExtraColumns;
 use crate::fault::Fault;
-use crate::fhir::PURPOSE_SYSTEM;
 use crate::item::{Consent, ConsentAnswer, Item, Moment, PatientRef, Purpose};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::columns::consent::{answer_of, detail_of};
 use crate::table::source::cells;
 use crate::values::{self, DateOrder, ID_BYTES_MAX, key};
+use plantao_fhir_read::PURPOSE_SYSTEM;
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::{Value, json};
 

@@ -32,11 +32,11 @@ pub use consent::PURPOSE_SYSTEM;
 pub use record::WRITTEN_URL;
 pub use reference::{is_cpf_system, is_fhir_id, referenced_id};
 
-use crate::fault::{Fault, Problem};
-use crate::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
-use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
 use bytes::Bytes;
 use index::ReferenceIndex;
+use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
+use plantao_import_items::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
 use resource::Resource;
 use split::DamagedText;
 use std::collections::HashMap;
@@ -45,7 +45,7 @@ use std::ops::ControlFlow;
 
 /// Reads the FHIR files of one export. All of them are surveyed before one is read, because references cross files.
 #[derive(Default)]
-pub(crate) struct FhirReader {
+pub struct FhirReader {
     index: ReferenceIndex,
     /// Maps a part and the id in a patient's `fullUrl` to the patients' own differing ids. A damaged resource may use the URL.
     full_url_ids: HashMap<(u32, String), Vec<String>>,
@@ -57,17 +57,17 @@ const NAMESAKES_MAX: usize = 32;
 
 /// The result of the first pass over a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct FhirSurvey {
+pub struct FhirSurvey {
     /// The number of resources, which is 0 if the file is not FHIR.
-    pub(crate) resources: u32,
+    pub resources: u32,
     /// The number of resources that are skipped because they concern no patient.
-    pub(crate) passed_over: u32,
+    pub passed_over: u32,
 }
 
 impl FhirReader {
     /// Reads a file for the first time. `standard` says which file of the standard layout it is. The entries are for counting:
     /// references to what comes later are not followed yet.
-    pub(crate) fn survey(
+    pub fn survey(
         &mut self,
         part: u32,
         standard: Option<Phase>,
@@ -88,13 +88,7 @@ impl FhirReader {
         Ok(surveyed)
     }
 
-    pub(crate) fn read(
-        &self,
-        part: u32,
-        standard: Option<Phase>,
-        text: &mut dyn BufRead,
-        sink: Sink<'_>,
-    ) -> io::Result<()> {
+    pub fn read(&self, part: u32, standard: Option<Phase>, text: &mut dyn BufRead, sink: Sink<'_>) -> io::Result<()> {
         let mut sink = |phase, mut entry: ExportEntry| {
             let meant = entry
                 .affected_patients

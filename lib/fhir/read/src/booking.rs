@@ -4,11 +4,11 @@ use super::index::ReferenceIndex;
 use super::json::{Json, Object};
 use super::reference::Reference;
 use super::resource::{Resource, concept_codes, has_time};
-use crate::fault::{Fault, Problem};
-use crate::item::{Booking, BookingStatus, DirectoryRef, Moment, PatientRef};
-use crate::values::{self, DateOrder, SERVICE_CHARS_MAX};
 use bytes::Bytes;
 use jiff::SignedDuration;
+use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::item::{Booking, BookingStatus, DirectoryRef, Moment, PatientRef};
+use plantao_import_items::values::{self, DateOrder, SERVICE_CHARS_MAX};
 
 /// The extension by which `plantaod extract` says that the patient has promised to come.
 pub const CONFIRMED_URL: &str = "urn:plantao:confirmed";

@@ -1,7 +1,8 @@
 use super::DateOrder::{DayFirst, MonthFirst};
 use super::*;
+use crate::fault::Fault;
 use crate::item::BookingStatus;
-use crate::{Fault, Moment};
+use crate::item::Moment;
 use jiff::civil;
 use proptest::prelude::*;
 

@@ -1,12 +1,12 @@
 //! Reads the names and identifiers by which other resources refer to a person or a place.
 
-use crate::fault::Fault;
-use crate::fhir::json::{Json, Object};
-use crate::fhir::reference::Identifier;
-use crate::fhir::resource::Resource;
-use crate::item::PatientRef;
-use crate::values;
-use crate::values::{DateOrder, NAME_CHARS_MAX};
+use crate::json::{Json, Object};
+use crate::reference::Identifier;
+use crate::resource::Resource;
+use plantao_import_items::fault::Fault;
+use plantao_import_items::item::PatientRef;
+use plantao_import_items::values;
+use plantao_import_items::values::{DateOrder, NAME_CHARS_MAX};
 
 pub(super) fn identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
     fields.get("identifier").items().into_iter().filter_map(Identifier::read)

@@ -3,9 +3,11 @@
 use super::json::{Json, Object, write_object};
 use super::resource::Resource;
 use super::split::compact;
-use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, Item, Patient, PatientRef};
-use crate::values::{self, NAME_CHARS_MAX};
 use bytes::Bytes;
+use plantao_import_items::item::{
+    Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, Item, Patient, PatientRef,
+};
+use plantao_import_items::values::{self, NAME_CHARS_MAX};
 use std::borrow::Cow;
 
 /// FHIR has attachments at most this deep in a resource.

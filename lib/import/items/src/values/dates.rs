@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Span, Timestamp};
 
 /// The last millisecond of the year 9999.
-pub(crate) const INSTANT_MS_MAX: i64 = 253_402_300_799_999;
+pub const INSTANT_MS_MAX: i64 = 253_402_300_799_999;
 /// The instants that a node accepts, from 1900 on.
 const INSTANTS_MS: std::ops::RangeInclusive<i64> = -2_208_988_800_000..=INSTANT_MS_MAX;
 /// Longer than "segunda-feira, 24 de novembro de 2026 14:45:00.000000000 -03:00".
@@ -107,7 +107,7 @@ pub fn birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
 }
 
 /// Returns today's date in UTC, because a reader does not know the unit's zone.
-pub(crate) fn today() -> Date {
+pub fn today() -> Date {
     TimeZone::UTC.to_datetime(Timestamp::now()).date()
 }
 

@@ -68,13 +68,13 @@ pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
 }
 
 /// The two digits of a *DDD* such as `11`, `011` or `(11)`.
-pub(crate) fn area_code(text: &str) -> Option<&str> {
+pub fn area_code(text: &str) -> Option<&str> {
     let code = text.trim_matches(['(', ')']).trim_start_matches('0');
     (code.len() == 2 && count_digits(code) == 2).then_some(code)
 }
 
 /// Prepends the area code to a number that has none.
-pub(crate) fn add_area_code(number: &mut String, code: &str) {
+pub fn add_area_code(number: &mut String, code: &str) {
     let whole = format!("({code}) {number}");
     if count_digits(number) <= 9 && !number.starts_with(['+', '(', '0']) && is_phone(&whole) {
         *number = whole;

@@ -5,10 +5,10 @@ use super::json::{Json, Object};
 use super::names::{best_name, directory_id, identifiers, name, name_of_patient};
 use super::reference::Identifier;
 use super::resource::Resource;
-use crate::fault::{Fault, Problem};
-use crate::item::{DirectoryRef, Patient, Phase, Practitioner, Room, Unit};
-use crate::values::{self, DateOrder, PHONES_MAX};
 use bytes::Bytes;
+use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::item::{DirectoryRef, Patient, Phase, Practitioner, Room, Unit};
+use plantao_import_items::values::{self, DateOrder, PHONES_MAX};
 
 const ALIASES_MAX: usize = 8;
 const NO_NAME: Fault = Fault::Missing { field: "name" };

@@ -7,8 +7,8 @@
 //! ```
 //! This module only tracks strings and brackets. The resource's parser checks that it is valid JSON.
 
-use crate::LINE_BYTES_MAX;
-use crate::fault::Fault;
+use plantao_import_items::LINE_BYTES_MAX;
+use plantao_import_items::fault::Fault;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::io::{self, BufRead};

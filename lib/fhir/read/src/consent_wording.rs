@@ -1,7 +1,7 @@
 //! The codes and words of consents, in Portuguese and English. An ambiguous text is read as a refusal, or as granting less.
 
-use crate::item::Purpose;
-use crate::values;
+use plantao_import_items::item::Purpose;
+use plantao_import_items::values;
 
 /// Categories that grant nothing: advance directives, emergency instructions, and a permission with restrictions.
 const NO_PERMISSIONS: [&str; 10] =

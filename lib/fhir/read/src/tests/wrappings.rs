@@ -1,5 +1,5 @@
 use super::*;
-use crate::fhir::split::RESOURCE_BYTES_MAX;
+use crate::split::RESOURCE_BYTES_MAX;
 use proptest::prelude::*;
 use std::io::Read;
 
@@ -54,7 +54,7 @@ fn a_list_resource_is_not_split_like_a_bundle() {
 #[test]
 fn a_bad_line_does_not_affect_other_lines() {
     let good = finding("a").to_string();
-    let too_long = vec![b'a'; crate::LINE_BYTES_MAX + 1];
+    let too_long = vec![b'a'; plantao_import_items::LINE_BYTES_MAX + 1];
     let cases: [(&[u8], Fault); 7] = [
         (b"{\"resourceType\":\"Patient\",\"x\":\"\xff\"}", Fault::NotUtf8 { at: 31 }),
         (b"{\"resourceType\":\"Pat", Fault::NotJson { column: 20 }),

@@ -3,8 +3,8 @@
 //! A `fullUrl` counts only within its Bundle, because programs reuse them and charts would mix.
 
 use super::json::Json;
-use crate::item::PatientRef;
-use crate::values::{self, ID_BYTES_MAX, NAME_CHARS_MAX};
+use plantao_import_items::item::PatientRef;
+use plantao_import_items::values::{self, ID_BYTES_MAX, NAME_CHARS_MAX};
 
 /// Identifier system of the CPF, as an OID.
 const CPF_OID: &str = "2.16.840.1.113883.13.237";

@@ -6,9 +6,9 @@ use super::index::ReferenceIndex;
 use super::json::{Json, Object};
 use super::record::patient_of;
 use super::resource::{Resource, end_of, start_of};
-use crate::fault::Fault;
-use crate::item::{Consent, ConsentAnswer, Purpose};
 use bytes::Bytes;
+use plantao_import_items::fault::Fault;
+use plantao_import_items::item::{Consent, ConsentAnswer, Purpose};
 use std::borrow::Cow;
 
 /// The code system of Plantão's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.

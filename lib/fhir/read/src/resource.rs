@@ -3,12 +3,12 @@
 use super::json::{Json, Object};
 pub use super::reference::{is_fhir_id, referenced_id};
 use super::split::{RawResource, compact};
-use crate::fault::Fault;
-use crate::item::{Moment, Phase};
-use crate::values::{self, DateOrder, ID_BYTES_MAX};
 use bytes::Bytes;
 use jiff::civil::Date;
 use jiff::{Span, ToSpan};
+use plantao_import_items::fault::Fault;
+use plantao_import_items::item::{Moment, Phase};
+use plantao_import_items::values::{self, DateOrder, ID_BYTES_MAX};
 use std::borrow::Cow;
 
 /// The Bundle in which a `fullUrl` has its meaning.

@@ -7,9 +7,9 @@ use super::json::Object;
 use super::names;
 use super::reference::{Identifier, Reference, referenced_id};
 use super::resource::{BundleScope, Resource, concept_name};
-use crate::fault::Fault;
-use crate::item::{DirectoryRef, PatientRef};
-use crate::values::{self, ID_BYTES_MAX};
+use plantao_import_items::fault::Fault;
+use plantao_import_items::item::{DirectoryRef, PatientRef};
+use plantao_import_items::values::{self, ID_BYTES_MAX};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 

@@ -1,6 +1,8 @@
 use super::*;
-use crate::item::{AttachmentLocation, AttachmentOwner, BookingStatus, DirectoryRef, Moment, PatientRef};
 use jiff::civil::date;
+use plantao_import_items::item::{
+    AttachmentLocation, AttachmentOwner, BookingStatus, DirectoryRef, Moment, PatientRef,
+};
 
 fn someone(id: &str) -> Value {
     json!({"resourceType": "Patient", "id": id, "name": [{"text": "Ana Lima"}]})

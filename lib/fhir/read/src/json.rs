@@ -3,7 +3,7 @@
 //! It forgives the shapes that programs get wrong: one value counts as a list of one, a number as its digits, and anything
 //! unexpected as absent.
 
-use crate::fault::Fault;
+use plantao_import_items::fault::Fault;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;

@@ -5,10 +5,10 @@ use super::json::{Object, write_object, write_string};
 use super::reference::{Reference, patients_in};
 use super::resource::{Resource, concept_codes, start_of};
 use super::split::compact;
-use crate::DOCUMENT_BYTES_MAX;
-use crate::fault::{Fault, Problem};
-use crate::item::{DirectoryRef, PatientRef, Record};
 use bytes::Bytes;
+use plantao_import_items::DOCUMENT_BYTES_MAX;
+use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::item::{DirectoryRef, PatientRef, Record};
 use std::borrow::Cow;
 
 /// The extension in which `plantaod extract` says when, in which unit and by whom a record was written: `at`, `unit` and `by`.

@@ -1,7 +1,7 @@
 use super::*;
-use crate::item::Purpose::{ClinicalImages, Marketing, Research, Sharing, Treatment};
-use crate::item::{Consent, ConsentAnswer, Moment, Purpose};
 use jiff::civil::date;
+use plantao_import_items::item::Purpose::{ClinicalImages, Marketing, Research, Sharing, Treatment};
+use plantao_import_items::item::{Consent, ConsentAnswer, Moment, Purpose};
 
 fn consent(members: &Value) -> Consent {
     let plain = json!({"resourceType": "Consent", "id": "c", "status": "active", "dateTime": "2025-06-01",
@@ -62,7 +62,7 @@ fn an_inclusive_end_lasts_until_its_day_is_over() {
     let until = |end| consent(&json!({"provision": {"period": {"end": end}}})).valid_until;
     let midnights = [date(2026, 12, 24), date(2026, 3, 1), date(2027, 1, 1)].map(|day| Some(Moment::Local(day.into())));
     assert_eq!(["2026-12-23", "2026-02", "2026"].map(until), midnights);
-    assert_eq!(until("9999-12-31"), Some(Moment::Instant(crate::values::INSTANT_MS_MAX)));
+    assert_eq!(until("9999-12-31"), Some(Moment::Instant(plantao_import_items::values::INSTANT_MS_MAX)));
 }
 
 #[test]

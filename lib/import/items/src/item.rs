@@ -54,7 +54,7 @@ impl Phase {
 /// The position of an entry in the export.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ExportPosition {
-    /// The index of the part's [`Outline`](crate::Outline).
+    /// The index of the part's `Outline`.
     pub part: u32,
     /// The line or row on which the entry begins, from 1, or 0 for a whole file.
     pub line: u32,
@@ -76,7 +76,7 @@ pub struct ExportEntry {
 }
 
 impl ExportEntry {
-    pub(crate) const fn new(place: ExportPosition, item: Result<Item, Problem>) -> Self {
+    pub const fn new(place: ExportPosition, item: Result<Item, Problem>) -> Self {
         Self { place, item, set_aside: Vec::new(), doubt: None, affected_patients: Vec::new() }
     }
 }
@@ -359,7 +359,7 @@ pub struct Booking {
 /// The free-text title of a calendar event.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EventTitle {
-    /// One line, for [`named_in`](crate::named_in). Empty if the event says elsewhere who the patient is.
+    /// One line, for `find_patient_in_title`. Empty if the event says elsewhere who the patient is.
     pub text: String,
     /// The guessed patient looks like a person, and not like "ar condicionado".
     pub names_a_person: bool,
@@ -367,7 +367,7 @@ pub struct EventTitle {
     pub possible_allergy: Option<Bytes>,
 }
 
-/// An image or a document. [`Export::content`](crate::Export::content) returns its bytes, and says which of the two it is.
+/// An image or a document. `Export::content` returns its bytes, and says which of the two it is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Attachment {
     /// The attachment's id in the source, or empty.
@@ -410,7 +410,7 @@ pub enum AttachmentOwner {
 /// Where the bytes of an attachment are.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum AttachmentLocation {
-    /// In the file with this [`Outline`](crate::Outline).
+    /// In the file with this `Outline`.
     Part(u32),
     /// In memory, extracted from a resource that is too large for a record.
     Inline(Bytes),

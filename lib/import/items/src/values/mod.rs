@@ -8,17 +8,15 @@ mod statuses;
 mod tests;
 
 pub use contact::{PHONES_MAX, cpf, email, phones};
-pub(crate) use contact::{add_area_code, area_code};
+pub use contact::{add_area_code, area_code};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
 pub use plantao_import_words::allergies::{denies_allergy, may_name_allergy, may_name_medicine};
-pub(crate) use plantao_import_words::allergies::{
-    is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction,
-};
-pub(crate) use plantao_import_words::spelling::{is_symbol, key_or_symbol};
+pub use plantao_import_words::allergies::{is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction};
+pub use plantao_import_words::spelling::{is_symbol, key_or_symbol};
 pub use plantao_import_words::spelling::{key, single_line};
 pub use statuses::{is_outcome_in_future, status};
 
-pub(crate) use dates::{INSTANT_MS_MAX, add_duration, today};
+pub use dates::{INSTANT_MS_MAX, add_duration, today};
 
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, Time};
@@ -29,12 +27,12 @@ pub const NAME_CHARS_MAX: usize = 300;
 /// The longest service text of a booking that a node shows.
 pub const SERVICE_CHARS_MAX: usize = 80;
 /// The longest id that a source may give an item.
-pub(crate) const ID_BYTES_MAX: usize = 64;
+pub const ID_BYTES_MAX: usize = 64;
 /// How long a booking lasts if its source does not say.
 pub const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
 
 /// Returns the text itself if it is a valid id, else its hash.
-pub(crate) fn short_id(text: &str) -> String {
+pub fn short_id(text: &str) -> String {
     if text.len() <= ID_BYTES_MAX && single_line(text, ID_BYTES_MAX) == text {
         return text.to_owned();
     }
@@ -43,14 +41,14 @@ pub(crate) fn short_id(text: &str) -> String {
 }
 
 /// Whether the text names a room, as "Sala 2" and "Consultório 1" do. An address that includes a room does not.
-pub(crate) fn is_room_name(text: &str) -> bool {
+pub fn is_room_name(text: &str) -> bool {
     const ROOMS: [&str; 7] = ["sala", "consultorio", "box", "cabine", "cadeira", "gabinete", "room"];
     let key = key(text);
     let first = key.split(' ').next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());
     ROOMS.contains(&first) && (first.len() < key.len()) && key.split(' ').count() <= 4 && !text.contains(',')
 }
 
-pub(crate) fn has_doctor_title(name: &str) -> bool {
+pub fn has_doctor_title(name: &str) -> bool {
     matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
 }
 
@@ -63,7 +61,7 @@ pub fn name_pattern(name: &str) -> String {
 }
 
 /// Parses a yes or a no, as people and programs write them.
-pub(crate) fn parse_flag(cell: &str) -> Option<bool> {
+pub fn parse_flag(cell: &str) -> Option<bool> {
     match key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
         "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
         "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
@@ -73,7 +71,7 @@ pub(crate) fn parse_flag(cell: &str) -> Option<bool> {
 }
 
 /// Joins the letters of Portuguese with their accents, which macOS writes apart.
-pub(crate) fn compose_accents(text: &str) -> String {
+pub fn compose_accents(text: &str) -> String {
     const ACCENTS: [(char, &str, &str); 6] = [
         ('\u{300}', "aeiouAEIOU", "àèìòùÀÈÌÒÙ"),
         ('\u{301}', "aeiouAEIOU", "áéíóúÁÉÍÓÚ"),
@@ -101,11 +99,11 @@ pub(crate) fn compose_accents(text: &str) -> String {
 }
 
 /// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
-pub(crate) fn local_text(clock: DateTime) -> String {
+pub fn local_text(clock: DateTime) -> String {
     let day = clock.strftime("%d/%m/%Y");
     if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }
 }
 
-pub(crate) fn time_text(time: Time) -> String {
+pub fn time_text(time: Time) -> String {
     time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
 }
