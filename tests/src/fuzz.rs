@@ -20,7 +20,7 @@ mod trust;
 mod wire;
 // The fixture of the rules' tests, which builds a sample of every command and derives commands from bytes.
 #[allow(dead_code, reason = "the rules' own tests use more of it")]
-#[path = "../../node/rules/tests/rules/world.rs"]
+#[path = "../../node/rules/tests/rules/world/mod.rs"]
 mod world;
 
 pub use mutation::Mutations;

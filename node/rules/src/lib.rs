@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! Envelope ──► apply(&View, LogId, &Envelope) ──► Applied { outcome, changes, audit }
-//!                    reads rows                    the shell writes the changes in one batch
+//!                    reads rows                    the node writes the changes in one batch
 //! ```
 //! Nothing here reads a clock, a random number, a file or a socket, and nothing iterates in hash order: every replica that
 //! applies the same log holds the same rows, byte for byte. Content that names or describes a person arrives encrypted and is

@@ -52,7 +52,7 @@ impl PrivacyHead {
     }
 }
 
-/// Lets a node without the root key send the signed erasure list.
+/// The signature of the erasure list. It is stored so that a node without the root key can send the signed list.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListSignature {
     /// The length of the list that was signed.
@@ -64,7 +64,7 @@ pub struct ListSignature {
     /// The cluster's public key that verifies the signature.
     #[n(2)]
     pub cluster_key: Tag,
-    /// Ed25519.
+    /// An Ed25519 signature.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub signature: [u8; 64],
 }
@@ -80,7 +80,7 @@ pub struct HoldRow {
     /// Encrypted under the patient's key.
     #[n(2)]
     pub reason: Sealed,
-    /// The first of the two people needed to lift the hold. `privacy::first_lifter` says whether that approval still counts.
+    /// The first of the two people needed to lift the hold. `privacy::first_lift_approver` says whether that approval still counts.
     #[n(3)]
     pub lifted_by: Option<Actor>,
 }

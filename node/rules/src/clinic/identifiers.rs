@@ -1,8 +1,8 @@
 //! Finds bookings and files by the identifiers that other systems gave them.
 //!
 //! ```text
-//! 46 token[32] | object[16]                  mark
-//! 47 patient[16] | token[32] | object[16]    mark, by which an erasure finds the first
+//! 46 token[32] | object[16]                  marker
+//! 47 patient[16] | token[32] | object[16]    marker, by which an erasure finds the first
 //! ```
 //! A token is a keyed digest of an identifier. Only an erasure deletes index rows, so an undo never has to restore any. The index
 //! may therefore be stale, and a reader must decrypt each object that it finds and compare the identifier.

@@ -66,8 +66,8 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
     let mut starts = Vec::new();
     for separation in &separations {
         let [one, other] = separation.pair;
-        for pair in [(one, other), (other, one)] {
-            let mixed = separation.change_while_merged(view, pair)?;
+        for (registration, partner) in [(one, other), (other, one)] {
+            let mixed = separation.change_while_merged(view, registration, partner)?;
             starts.extend(mixed.filter(|(_, warns_from)| Some(*warns_from) > reviewed).map(|(start, _)| start));
         }
     }
@@ -94,7 +94,8 @@ impl Separation {
     fn change_while_merged(
         &self,
         view: &dyn View,
-        (patient, other): (PatientId, PatientId),
+        patient: PatientId,
+        other: PatientId,
     ) -> Result<Option<(ClusterTime, AuditPosition)>, ViewFault> {
         let mut start = self.at;
         let mut last_change = None;
@@ -141,7 +142,7 @@ fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
         && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - NOTE_SAVE_DELAY_MS_MAX)
 }
 
-/// Passes a patient's audit entries to `goes_on`, newest first, until it returns `false`. Returns `false` if the read limit is
+/// Passes a patient's audit entries to `visit`, newest first, until it returns `false`. Returns `false` if the read limit is
 /// reached first.
 fn walk_audit_backwards(
     view: &dyn View,

@@ -40,6 +40,7 @@ const PENDING_ACTIONS: [CancelPending; 11] = [
     members::cluster::end_join_tokens_by,
 ];
 
+/// Adds to `effects` the cancellation of the pending actions of each actor who loses a right through those effects.
 pub(crate) fn cancel_pending_actions(
     context: &RuleContext<'_>,
     right: &Right,
@@ -53,7 +54,7 @@ pub(crate) fn cancel_pending_actions(
     let mut edit = Edit::new(context.view);
     edit.write(std::mem::take(&mut effects.changes));
     if level(context.view)? < LEVEL_8 {
-        cancel_below_level_8(context, (right, effects.changed), &people, &mut edit)?;
+        cancel_below_level_8(context, right, effects.changed, &people, &mut edit)?;
     } else {
         let mut authors = BTreeSet::new();
         for (before, after) in &people {
@@ -91,7 +92,8 @@ fn is_manager_of(row: &PersonRow, former: &PersonRow) -> bool {
 /// Keeps the behaviour of format levels below 8, which cancel only three kinds of actions, so that old logs replay identically.
 fn cancel_below_level_8(
     context: &RuleContext<'_>,
-    (right, is_changed): (&Right, bool),
+    right: &Right,
+    is_changed: bool,
     people: &[(Option<PersonRow>, PersonRow)],
     edit: &mut Edit<'_>,
 ) -> Result<(), ViewFault> {

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! 60 request[16]                      StoredOutcome
-//! 61 not_after[8] | request[16]       mark
+//! 61 not_after[8] | request[16]       marker
 //! ```
 
 use crate::base::id::RequestId;
@@ -41,7 +41,7 @@ pub fn outcome_expiry_key(not_after: ClusterTime, request: RequestId) -> Vec<u8>
     key(prefix::OUTCOME_EXPIRY, &[&not_after.to_key(), request.as_bytes()])
 }
 
-/// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the position `beyond`.
+/// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the cursor.
 pub(crate) fn expired_outcomes(
     view: &dyn View,
     beyond: Option<(ClusterTime, RequestId)>,

@@ -54,7 +54,7 @@ pub struct LevelRow {
     pub raised_at: ClusterTime,
     #[n(2)]
     pub by: ActorId,
-    /// Plaintext of at most [`REASON_BYTES_MAX`](crate::bounds::REASON_BYTES_MAX) bytes. Empty if the cluster was created at this
+    /// Plaintext of at most [`REASON_BYTES_MAX`](crate::model::limits::REASON_BYTES_MAX) bytes. Empty if the cluster was created at this
     /// level.
     #[n(3)]
     pub reason: String,

@@ -37,7 +37,7 @@ pub(crate) fn check_contents(contents: &[&Sealed]) -> Result<(), Rejection> {
     require(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
 }
 
-/// Rejects the command if any of its ids is nil.
+/// Rejects the command if any of its ids is nil. The ids have different types, so the caller passes `is_nil()` of each.
 pub(crate) fn check_ids(nil: &[bool]) -> Result<(), Rejection> {
     require(!nil.contains(&true), Field::Id)
 }

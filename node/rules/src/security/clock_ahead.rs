@@ -1,4 +1,4 @@
-//! The command that tracks [the time of day](crate::time_of_day) while cluster time is ahead of it and stands still.
+//! The command that tracks [the time of day](crate::model::time_of_day) while cluster time is ahead of it and stands still.
 
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};

@@ -70,7 +70,7 @@ pub(super) fn room_blocks_key(id: RoomId) -> Vec<u8> {
     key(prefix::BLOCKS, &[&[1], id.as_bytes()])
 }
 
-/// The blocks that overlap `during`.
+/// Returns the blocked times of a professional or room that overlap `during`.
 pub fn blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
     let all = all_blocks(view, resource)?;
     Ok(all.into_iter().filter(|block| block.during.start < during.end && during.start < block.during.end).collect())

@@ -130,7 +130,7 @@ impl Rule for MoveAppointment {
         }
         check_directory_entries(context.view, &self.slot)?;
         check_vacancy(context.view, &self.slot, before.patient, &self.overlap, Some(id))?;
-        // A move to another visit undoes the check-in.
+        // From format level 8 on, a move to another visit undoes the check-in.
         let is_other_visit = level(context.view)? >= LEVEL_8
             && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
         // The patient confirmed a time, so a move to another time drops the confirmation.
@@ -149,6 +149,7 @@ impl Rule for MoveAppointment {
     }
 }
 
+/// Moves a booking through its life cycle, for example to `Arrived` or `Cancelled`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ChangeAppointmentState {
     #[n(0)]
@@ -184,6 +185,7 @@ impl Rule for ChangeAppointmentState {
         if before.state == state {
             return Ok(Effects::unchanged(before.version));
         }
+        // Format level 4 added the return from a no-show, and level 7 the return from a cancellation.
         let takes_slot_again = match (before.state, state) {
             (AppointmentState::NoShow, AppointmentState::Booked) => level(context.view)? >= LEVEL_4,
             (AppointmentState::Cancelled, AppointmentState::Booked) if level(context.view)? >= LEVEL_7 => {
@@ -219,7 +221,8 @@ impl Rule for ChangeAppointmentState {
     }
 }
 
-/// Whether one state may follow another.
+/// Whether the life cycle allows this step forward. The rule of [`ChangeAppointmentState`] also lets a no-show or a cancelled
+/// booking return to `Booked`, if its slot is free.
 pub const fn is_allowed_transition(from: AppointmentState, to: AppointmentState) -> bool {
     use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
     matches!((from, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow))

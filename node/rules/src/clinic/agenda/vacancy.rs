@@ -65,6 +65,7 @@ fn directory_entries(
     ])
 }
 
+/// Rejects the command if another booking or a block occupies the slot. `except` is the booking that is being changed.
 pub(super) fn check_vacancy(
     view: &dyn View,
     slot: &Slot,
@@ -146,7 +147,7 @@ pub fn free_starts(
 /// Bookings read per page while searching for conflicts.
 const CONFLICTS_PAGE: usize = 64;
 
-/// Lists the bookings that prevent restoring booking `id` to the version `then`. The order is professional, room, patient, and by
+/// Lists the bookings that prevent restoring booking `id` to the version `target`. The order is professional, room, patient, and by
 /// start time within each.
 ///
 /// An *encaixe* conflicts only for its patient: it was allowed to overlap, perhaps with this very booking. From format level 8

@@ -60,6 +60,7 @@ pub fn visit_patient_audit(
     Ok(())
 }
 
+/// Adds the positions of the range's first index rows to `next`, and queues the rest of the range at the last of them.
 fn read_marks(
     view: &dyn View,
     range: KeyRange,

@@ -41,7 +41,7 @@ pub struct ReadNote {
 }
 
 impl ReadNote {
-    /// Builds the read's audit entry. `Trail::add` fills in its position in the chain.
+    /// Builds the read's audit entry. `AuditAppender::add` fills in its position in the chain.
     fn entry(&self, via: NodeId) -> AuditEntry {
         AuditEntry {
             sequence: 0,

@@ -2,10 +2,10 @@
 //!
 //! ```text
 //! 70 log index u64 | ordinal u16                 AuditRun: the entries from this ordinal on
-//! 71 patient[16] | index u64 | ordinal u16       mark
-//! 72                                             TrailHead
+//! 71 patient[16] | index u64 | ordinal u16       marker
+//! 72                                             AuditHead
 //! 73 node u64 | journal[16]                      u64: last sequence
-//! 74 unit[16] | start[8] | index | ordinal       mark: an opened agenda
+//! 74 unit[16] | start[8] | index | ordinal       marker: an opened agenda
 //! ```
 
 use super::run::{AuditRun, RUN_ENTRIES_MAX};
@@ -58,7 +58,7 @@ pub struct AuditPosition {
     pub ordinal: u16,
 }
 
-/// Key of the row whose first audit entry is at `place`.
+/// Key of the row whose first audit entry is at `position`.
 pub fn audit_key(position: AuditPosition) -> Vec<u8> {
     key(prefix::AUDIT, &[&position.index.to_be_bytes(), &position.ordinal.to_be_bytes()])
 }

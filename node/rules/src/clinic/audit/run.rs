@@ -35,6 +35,7 @@ pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
     digest::of_bytes(&cbor::encode_row(entry))
 }
 
+/// Predicts the entry that follows `entry`. A run stores only the fields that differ from this prediction.
 fn expected_after(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {
     AuditEntry { sequence: entry.sequence.saturating_add(1), previous: digest, ..entry.clone() }
 }

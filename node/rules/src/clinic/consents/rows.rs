@@ -3,9 +3,9 @@
 //! ```text
 //! 58 consent[16]                      ConsentRow
 //! 59 consent[16] | version u32        ConsentVersionRow
-//! 5a patient[16] | consent[16]        mark
+//! 5a patient[16] | consent[16]        marker
 //! 5b patient[16]                      ObjectionRow
-//! 5c consent[16]                      mark: the undo of an import revoked it
+//! 5c consent[16]                      marker: the undo of an import revoked it
 //! ```
 
 use crate::base::id::{ActorId, ConsentId, PatientId, UnitId};

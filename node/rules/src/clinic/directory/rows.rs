@@ -4,9 +4,9 @@
 //! 20 unit[16]                         UnitRow
 //! 21 slug                             UnitId
 //! 22 practitioner[16]                 PractitionerRow
-//! 23 unit[16] | practitioner[16]      mark
+//! 23 unit[16] | practitioner[16]      marker
 //! 24 room[16]                         RoomRow
-//! 25 unit[16] | room[16]              mark
+//! 25 unit[16] | room[16]              marker
 //! 26 unit[16]                         name of its time zone
 //! ```
 //! A unit's slug is public (it appears in certificates), and is the only text in these keys.

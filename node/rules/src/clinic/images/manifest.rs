@@ -87,7 +87,7 @@ pub const fn part_count(bytes: u64) -> u32 {
     if parts > u32::MAX as u64 { u32::MAX } else { parts as u32 }
 }
 
-/// Returns the encrypted size of chunk number `place` (from 0) in an image of `bytes` bytes, or `None` past the end.
+/// Returns the encrypted size of chunk number `position` (from 0) in an image of `bytes` bytes, or `None` past the end.
 pub const fn stored_bytes(bytes: u64, position: u64) -> Option<u32> {
     let start = position.saturating_mul(CHUNK_BYTES as u64);
     if start >= bytes {

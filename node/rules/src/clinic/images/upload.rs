@@ -248,7 +248,7 @@ pub struct PutManifestPart {
     /// From 0, or [`PART_OF_THUMBNAIL`](super::PART_OF_THUMBNAIL).
     #[n(1)]
     pub part: u32,
-    /// The part's chunks in order. Their number and lengths must match the image's size (`images::fits`).
+    /// The part's chunks in order. Their number and lengths must match the image's size (`images::is_valid_part`).
     #[n(2)]
     pub chunks: Vec<ChunkEntry>,
 }
@@ -391,6 +391,7 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
     Ok(Effects::changed(0, changes))
 }
 
+/// Deletes the tombstones of these chunks, and returns the head with the raised epoch floor.
 fn end_tombstones<'a>(
     view: &dyn View,
     chunks: impl Iterator<Item = &'a ChunkId>,

@@ -94,7 +94,7 @@ pub enum HeldList {
     Records = 1,
 }
 
-/// One item in one chart.
+/// Identifies a held item in one patient's chart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct HeldKey {
     #[n(0)]

@@ -117,7 +117,7 @@ pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, 
 
 /// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
 pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
-    let mut live_label_notes = Vec::new();
+    let mut patients_of_label = Vec::new();
     for (patient, import) in stored_label_notes(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
         let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
         // An undo after the erasure must not void the note, or a later import could bring the patient back.
@@ -126,9 +126,9 @@ pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<
             .is_some_and(|undone_at| erased_at.is_none_or(|erased_at| undone_at < erased_at));
         let is_void = (is_undone && !erasure_rows::is_hidden(view, patient)?)
             || rows::import_mark(view, ImportSubject::Patient(patient))?.is_some_and(|mark| mark.is_superseded);
-        live_label_notes.extend((!is_void).then_some(patient));
+        patients_of_label.extend((!is_void).then_some(patient));
     }
-    Ok(live_label_notes)
+    Ok(patients_of_label)
 }
 
 /// Lists all of a label's notes, each with the import that stored it.

@@ -89,7 +89,7 @@ impl ImportedCommand<'_> {
         let earlier = if continues_item { rows::import_item(context.view, self.import, at)? } else { None };
         let item = match earlier {
             Some(earlier) => ImportItem { after: version, ..earlier },
-            None => self.new_item(context.view, &mut row, (subject, version), &before)?,
+            None => self.new_item(context.view, &mut row, subject, version, &before)?,
         };
         let mark = ImportMark {
             import: Some(self.import),
@@ -120,7 +120,8 @@ impl ImportedCommand<'_> {
         &self,
         view: &dyn View,
         row: &mut ImportRow,
-        (subject, after): (ImportSubject, u32),
+        subject: ImportSubject,
+        after: u32,
         current: &VersionAndMark,
     ) -> Result<ImportItem, ViewFault> {
         let (before, is_counted) = match subject {

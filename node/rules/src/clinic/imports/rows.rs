@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! c0 import[16]                               ImportRow
-//! c1 begun[8] | import[16]                    mark
+//! c1 begun[8] | import[16]                    marker
 //! c2 stage u8 | object[16]                    ImportMark
 //! c3 import[16] | stage u8 | !number u64      ImportItem: in the order of an undo
 //! c4 name                                     StoredSource
@@ -265,7 +265,7 @@ pub(crate) fn mark_key(subject: ImportSubject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
 }
 
-/// Returns an object's stored mark. [`version_and_mark`](crate::imports::version_and_mark) compares it with the object's current state.
+/// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
 pub fn import_mark(view: &dyn View, subject: ImportSubject) -> Result<Option<ImportMark>, ViewFault> {
     read(view, &mark_key(subject))
 }

@@ -1,7 +1,7 @@
 //! State that the cluster keeps about a source between its imports: a person's answers, and what the last import left out.
 //!
 //! ```text
-//! c8 name    SourceMemory
+//! c8 name    SourceState
 //! ```
 //!
 //! The web app reads the titles of non-clinical columns whenever it shows a registration. So declaring a column non-clinical also

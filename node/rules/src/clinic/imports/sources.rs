@@ -108,6 +108,7 @@ pub(super) fn update_source(
     Ok(())
 }
 
+/// Evicts the oldest irregular source if the table is full. Returns whether a new source fits.
 fn evict_if_full(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
     let known = stored_sources(view)?;
     if known.len() < SOURCES_MAX {

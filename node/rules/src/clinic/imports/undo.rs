@@ -124,9 +124,7 @@ impl UndoPlanner<'_> {
             }
             (ImportSubject::Merge(duplicate), Some(MarkDetail::Main(main))) => self.plan_merge(duplicate, main),
             (ImportSubject::Patient(id), _) => match to {
-                Some(to) => {
-                    self.plan_changed_patient(item, UndoAction::RestorePatient { id, seen, to }, (id, to), depth)
-                }
+                Some(to) => self.plan_changed_patient(item, UndoAction::RestorePatient { id, seen, to }, id, to, depth),
                 None => self.plan_new_patient(id),
             },
             (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(KeepReason::Changed)),
@@ -277,7 +275,8 @@ impl UndoPlanner<'_> {
         &self,
         item: &ImportItem,
         undo_action: UndoAction,
-        (id, to): (PatientId, u32),
+        id: PatientId,
+        to: u32,
         depth: u32,
     ) -> PlanResult {
         if let Some(cpf) = self.cpf_of(id, to)? {

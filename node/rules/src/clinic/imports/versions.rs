@@ -44,7 +44,7 @@ impl VersionAndMark {
         self.mark.is_superseded && self.version == self.mark.version
     }
 
-    /// Returns an equivalent mark for the current version, which records any change by staff in `overruled`.
+    /// Returns an equivalent mark for the current version, which records any change by staff in `overridden_version`.
     pub(super) fn as_mark(&self) -> ImportMark {
         let overruled = self.is_changed_by_staff().then(|| self.imported_version());
         let item = if self.version == self.mark.version { self.mark.item } else { 0 };

@@ -59,7 +59,7 @@ impl Rule for WithdrawPatient {
     }
 }
 
-/// Whether `fits` accepts every booking, record, consent, file and open upload of one registration.
+/// Whether `is_match` accepts every booking, record, consent, file and open upload of one registration.
 pub(super) fn all_patient_objects_match(
     view: &dyn View,
     patient: PatientId,
@@ -100,7 +100,7 @@ pub(super) fn all_patient_objects_match(
         && all_fit(|after| images::documents_of_patient(view, patient, order, after, limit).map(files), fits)?)
 }
 
-/// Checks every entry of a paged list with `fits`. Each entry comes with the cursor for the following entries.
+/// Checks every entry of a paged list with `is_match`. Each entry comes with the cursor for the following entries.
 fn all_fit<C: Copy>(
     page: impl Fn(Option<C>) -> Result<Vec<(ImportSubject, C)>, ViewFault>,
     fits: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,

@@ -6,7 +6,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
+use crate::model::level::{LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
 use crate::model::limits::{NO_TOKEN, check_contents, check_ids, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, put};
@@ -109,7 +109,7 @@ impl Rule for AmendPatient {
     }
 
     fn level(&self) -> u32 {
-        if self.reason.is_some() { 3 } else { LEVEL_FIRST }
+        if self.reason.is_some() { LEVEL_3 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -175,6 +175,7 @@ fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> Patie
     }
 }
 
+/// Rejects the tokens if the first one, the CPF's, belongs to another person.
 fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), RuleError> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
     // From level 5 on, each of a person's merged registrations may hold the same CPF.

@@ -1,7 +1,7 @@
 //! Patients: registration, demographics by version, search tokens.
 //!
 //! Search tokens are opaque here. A patient's first token stands for the CPF, and no two patients in any unit have the same first
-//! token. A patient without a CPF gets [`NO_TOKEN`](crate::bounds::NO_TOKEN) in its place. Patients may share the other tokens,
+//! token. A patient without a CPF gets [`NO_TOKEN`](crate::model::limits::NO_TOKEN) in its place. Patients may share the other tokens,
 //! such as a family's telephone number.
 
 mod commands;

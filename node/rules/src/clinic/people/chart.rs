@@ -23,7 +23,7 @@ use minicbor::{Decode, Encode};
 
 const EMERGENCY_MS: i64 = 3_600_000;
 
-/// Whether `reader` may open the patient's chart. A unit treats a patient who has a booking or record there within `reach_ms` of
+/// Whether `reader` may open the patient's chart. A unit treats a patient who has a booking or record there within `window_ms` of
 /// now. The reader's own actions do not count: a booking that the reader made or moved opens the chart only once another person
 /// checks the patient in.
 pub fn may_open_chart(
@@ -113,7 +113,8 @@ fn is_readers_unit(reader: &Actor, unit: UnitId) -> bool {
     reader.unit.is_none_or(|own| own == unit)
 }
 
-/// Opens a patient's chart to the actor for an hour. The reason is encrypted.
+/// Declares an emergency access, which opens this patient's chart to the actor for an hour. The second field is the encrypted
+/// reason.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
@@ -136,23 +137,27 @@ impl Rule for BreakGlass {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Self(patient, reason) = self;
         context.actor.via_program.ok_or(Rejection::Denied)?;
-        patients::patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
-        // Two accesses in one millisecond need distinct keys. An access that a cut-off unit delivers late keeps its original
-        // time, or it would open the chart again.
-        let now = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
-        let at = match (context.made_at.is_some() || now != context.at).then_some(now) {
-            None => {
-                rows::emergencies(context.view, context.at)?.first().map_or(context.at, |newest| add_ms(newest.at, 1))
-            }
-            Some(made_at) => {
-                let since = rows::emergencies(context.view, made_at)?;
-                since.iter().rev().fold(made_at, |at, other| if other.at == at { add_ms(at, 1) } else { at })
-            }
-        };
-        let row = EmergencyRow { at, actor: context.actor, patient: self.0, reason: self.1.clone(), reviewed_by: None };
+        patients::patient(context.view, *patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
+        let at = unique_emergency_start(context)?;
+        let row =
+            EmergencyRow { at, actor: context.actor, patient: *patient, reason: reason.clone(), reviewed_by: None };
         Ok(Effects::row(rows::emergency_key(at, context.actor.id), &row))
     }
+}
+
+/// Returns the start of a new emergency access. Two accesses in one millisecond need distinct keys, so the later one is shifted.
+fn unique_emergency_start(context: &RuleContext<'_>) -> Result<ClusterTime, ViewFault> {
+    // An access that a cut-off unit delivers late keeps its original time, or it would open the chart again.
+    let start = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
+    let later = rows::emergencies(context.view, start)?;
+    let is_backdated = context.made_at.is_some() || start != context.at;
+    Ok(if is_backdated {
+        later.iter().rev().fold(start, |at, other| if other.at == at { add_ms(at, 1) } else { at })
+    } else {
+        later.first().map_or(start, |newest| add_ms(newest.at, 1))
+    })
 }
 
 /// Marks the emergency access of this time and clinician as reviewed.

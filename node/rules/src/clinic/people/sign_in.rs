@@ -42,7 +42,7 @@ impl Authenticate {
 
     /// For an attempt from outside, swaps the inside and outside counts of failures. A second call swaps them back.
     fn swap_counts(&self, mut row: PersonRow) -> PersonRow {
-        if self.2.is_some() {
+        if self.is_from_outside() {
             let access = &mut row.access;
             let other = access.outside_failures.unwrap_or_default();
             access.outside_failures =
@@ -50,6 +50,27 @@ impl Authenticate {
             (access.failures, access.locked_until) = other;
         }
         row
+    }
+
+    /// Rejects the attempt, and counts it for the day and for the person, if the login exists.
+    fn record_failure(&self, view: &dyn View, row: Option<PersonRow>, at: ClusterTime) -> Result<Effects, ViewFault> {
+        let day_key = rows::failed_sign_ins_key(at);
+        let failures_of_day = read::<u32>(view, &day_key)?.unwrap_or(0).saturating_add(1);
+        let mut effects = Effects::row(day_key, &failures_of_day);
+        // Attempts during a lockout do not prolong it.
+        if let Some(mut row) = row.filter(|row| !row.is_locked(at)) {
+            row.access.failures += 1;
+            if row.access.failures == FAILURES_MAX {
+                row.access.failures = 0;
+                row.access.locked_until = Some(add_ms(at, LOCKOUT_MS));
+            }
+            effects.changes.extend(self.save(row).changes);
+        }
+        Ok(Effects { refusal: Some(Rejection::SignInRefused), ..effects })
+    }
+
+    const fn is_from_outside(&self) -> bool {
+        self.2.is_some()
     }
 
     fn save(&self, row: PersonRow) -> Effects {
@@ -149,7 +170,7 @@ impl Rule for Authenticate {
 
     fn level(&self) -> u32 {
         match self.1 {
-            _ if self.2.is_some() => LEVEL_8,
+            _ if self.is_from_outside() => LEVEL_8,
             AuthStep::Extend { .. } => LEVEL_7,
             AuthStep::ChangePassword { .. } => LEVEL_5,
             _ => LEVEL_4,
@@ -168,8 +189,9 @@ impl Rule for Authenticate {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if let AuthStep::Extend { checked, factor, session, .. } = self.1 {
-            let mut effects = Self(self.0, AuthStep::SignIn { checked, factor, session }, self.2).decide(context)?;
+        let Self(person, step, outside) = self;
+        if let AuthStep::Extend { checked, factor, session, .. } = *step {
+            let mut effects = Self(*person, AuthStep::SignIn { checked, factor, session }, *outside).decide(context)?;
             if effects.refusal.is_none() {
                 announce(context, &mut effects.changes, SensitiveKind::WorkExtended)?;
             }
@@ -177,31 +199,20 @@ impl Rule for Authenticate {
         }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
-        let row = rows::person(context.view, self.0)?.map(|row| self.swap_counts(row));
-        let is_noted = matches!(self.1, AuthStep::SignIn { .. }) && level(context.view)? >= LEVEL_6;
+        let row = rows::person(context.view, *person)?.map(|row| self.swap_counts(row));
+        let is_noted = matches!(step, AuthStep::SignIn { .. }) && level(context.view)? >= LEVEL_6;
         let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
-        if context.made_at.is_some() && matches!(self.1, AuthStep::SignIn { .. }) {
-            let row = row.and_then(|row| {
-                Some(PersonRow { access: self.1.access_after_delivery(&row, at)?, signed_in_at, ..row })
-            });
+        if context.made_at.is_some() && matches!(step, AuthStep::SignIn { .. }) {
+            let row = row
+                .and_then(|row| Some(PersonRow { access: step.access_after_delivery(&row, at)?, signed_in_at, ..row }));
             return Ok(row.map_or(Effects::unchanged(1), |row| self.save(row)));
         }
         if let Some(row) = &row
-            && let Some(access) = self.1.access_after(row, at)
+            && let Some(access) = step.access_after(row, at)
         {
             return Ok(self.save(PersonRow { access, signed_in_at, ..row.clone() }));
         }
-        let day = rows::failed_sign_ins_key(at);
-        let mut effects = Effects::row(day.clone(), &read::<u32>(context.view, &day)?.unwrap_or(0).saturating_add(1));
-        // Attempts during a lockout do not prolong it.
-        if let Some(mut row) = row.filter(|row| !row.is_locked(at)) {
-            row.access.failures += 1;
-            if row.access.failures == FAILURES_MAX {
-                (row.access.failures, row.access.locked_until) = (0, Some(add_ms(at, LOCKOUT_MS)));
-            }
-            effects.changes.extend(self.save(row).changes);
-        }
-        Ok(Effects { refusal: Some(Rejection::SignInRefused), ..effects })
+        Ok(self.record_failure(context.view, row, at)?)
     }
 }
 

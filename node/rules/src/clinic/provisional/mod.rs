@@ -6,8 +6,7 @@
 //!    └─ refused ───────────► NoteDelivery ─► pending item ─► Resolve ─► result: resolved or discarded
 //! ```
 //! A request with a result is never delivered again. Results stay for good, like the audit trail, so an old outbox can be
-//! imported at
-//! any time. The outbox itself belongs to one node, and no rule sees it (docs/decisions/replication.md).
+//! imported at any time. The outbox itself belongs to one node, and no rule sees it (docs/decisions/replication.md).
 
 mod action;
 mod deliver;

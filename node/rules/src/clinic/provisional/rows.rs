@@ -1,9 +1,9 @@
 //! Rows of provisional work.
 //!
 //! ```text
-//! d0 request[16]                 ResultRow          d3 item[16] | step u32      StepRow
+//! d0 request[16]                 DeliveryResultRow  d3 item[16] | step u32      PendingRequestRow
 //! d1 item[16]                    PendingRow         d4 node u64                 the unit that the node serves
-//! d2 unit[16] | item[16]         mark
+//! d2 unit[16] | item[16]         marker
 //! ```
 //! A pending item has the id of its first request. Its rows are deleted when a person resolves it.
 

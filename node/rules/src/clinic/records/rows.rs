@@ -3,7 +3,7 @@
 //! ```text
 //! 50 record[16]                                  RecordRow
 //! 51 record[16] | version u32                    RecordVersionRow
-//! 52 patient[16] | authored[8] | record[16]      mark
+//! 52 patient[16] | authored[8] | record[16]      marker
 //! ```
 
 use crate::base::id::{ActorId, PatientId, RecordId, UnitId};

@@ -15,7 +15,8 @@ const BATCH_BROKEN: PartOutcome = PartOutcome::Rejected(Rejection::BatchBroken);
 pub(super) fn decide(
     view: &dyn View,
     at: ClusterTime,
-    (envelope, batch): (&Envelope, &Batch),
+    envelope: &Envelope,
+    batch: &Batch,
     trail: &mut AuditAppender,
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
@@ -26,7 +27,7 @@ pub(super) fn decide(
     let mut run =
         BatchState { rows: Overlay::new(view), trail: trail.clone(), at, outer: envelope, outcomes: Vec::new() };
     for part in &batch.parts {
-        let PartResult { part_outcome, stops_batch } = run.decide(part)?;
+        let PartResult { part_outcome, stops_batch } = run.decide_part(part)?;
         if let (PartOutcome::Rejected(rejection), BatchGrouping::AllOrNothing) = (&part_outcome, batch.grouping) {
             // The audit trail gets only this rejection, because the rest of the batch is discarded.
             if let Some(refused) = run.envelope_of(part) {
@@ -64,7 +65,7 @@ struct PartResult {
 }
 
 impl BatchState<'_> {
-    fn decide(&mut self, part: &BatchPart) -> Result<PartResult, ViewFault> {
+    fn decide_part(&mut self, part: &BatchPart) -> Result<PartResult, ViewFault> {
         let envelope = match (part, self.envelope_of(part)) {
             (BatchPart::Refused(rejection), _) => {
                 return Ok(PartResult { part_outcome: PartOutcome::Rejected(rejection.clone()), stops_batch: false });
@@ -76,27 +77,27 @@ impl BatchState<'_> {
         let is_request = matches!(part, BatchPart::Request { .. });
         let mut changes = Changes::new();
         let mut stops_batch = false;
-        let outcome =
-            match if is_request { admit_request(&self.rows, self.at, &envelope)? } else { RequestAdmission::New } {
-                RequestAdmission::New => {
-                    let outcome = decide_and_audit(&self.rows, self.at, &envelope, &mut self.trail, &mut changes)?;
-                    if is_request {
-                        store_outcome(&mut changes, &envelope, &outcome);
-                    }
-                    outcome
+        let admission = if is_request { admit_request(&self.rows, self.at, &envelope)? } else { RequestAdmission::New };
+        let outcome = match admission {
+            RequestAdmission::New => {
+                let outcome = decide_and_audit(&self.rows, self.at, &envelope, &mut self.trail, &mut changes)?;
+                if is_request {
+                    store_outcome(&mut changes, &envelope, &outcome);
                 }
-                RequestAdmission::Repeated(stored) => {
-                    let repeated = answer_retry(&envelope, stored);
-                    changes = repeated.changes;
-                    repeated.outcome
-                }
-                RequestAdmission::Refused(rejection) => {
-                    let right = envelope.command.right(&self.rows)?;
-                    self.trail.add(&mut changes, audit_entry(&right, &envelope, self.at, Err(&rejection)));
-                    stops_batch = true;
-                    Outcome::Rejected(rejection)
-                }
-            };
+                outcome
+            }
+            RequestAdmission::Repeated(stored) => {
+                let repeated = answer_retry(&envelope, stored);
+                changes = repeated.changes;
+                repeated.outcome
+            }
+            RequestAdmission::Refused(rejection) => {
+                let right = envelope.command.right(&self.rows)?;
+                self.trail.add(&mut changes, audit_entry(&right, &envelope, self.at, Err(&rejection)));
+                stops_batch = true;
+                Outcome::Rejected(rejection)
+            }
+        };
         self.rows.write(changes);
         let part_outcome = match outcome {
             Outcome::Confirmed { version, changed, .. } => PartOutcome::Confirmed { version, changed },

@@ -1,16 +1,17 @@
 //! The state machine's transition function. It runs these checks in order, and the first rejection is the outcome:
 //!
 //! ```text
-//! 1 cluster    nothing but CreateCluster before there is one      not audited, not kept
-//! 2 request    no id, or a time that cannot be                    audited, not kept
-//! 3 expiry     applied after not_after                            audited, not kept
-//! 4 lifetime   not_after more than ten minutes (+1) ahead         audited, not kept
-//! 5 repeat     same id and tag: the answer that was given         neither
-//!              same id, another tag                               audited; the kept answer stays
-//! 6 access     role × area × action × unit                          audited, kept
-//! 7 level, bounds, rule                                           audited, kept
+//! step         rejects a request if                                   audited   outcome stored
+//! 1 cluster    no cluster exists, and it is not CreateCluster         no        no
+//! 2 request    it has no id, or a time is out of range                yes       no
+//! 3 expiry     cluster time is past its not_after                     yes       no
+//! 4 lifetime   not_after is over 11 minutes ahead (AHEAD_MS_MAX)      yes       no
+//! 5 retry      its id was used with another content tag               yes       the first one stays
+//! 6 access     the role lacks the right: module × action × unit       yes       yes
+//! 7 rule       the format level, a limit or its rule forbids it       yes       yes
 //! ```
-//! A stored ("kept") outcome is deleted once no retry of its request can be applied any more.
+//! A retry, which has the same id and content tag, ends at step 5: it gets the stored outcome and no audit entry. A stored outcome
+//! is deleted once no retry of its request can be applied any more.
 
 mod batch;
 
@@ -58,6 +59,7 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
         return Ok(Applied::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
     }
     let head = audit_head(view)?;
+    // Cluster time never goes back, even if a new leader's clock is behind.
     let at = head.last_time.map_or(envelope.proposed_at, |last| last.max(envelope.proposed_at));
     let mut trail = AuditAppender::new(head, log_id.index);
     let mut changes = Changes::new();
@@ -71,24 +73,19 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
         }
         RequestAdmission::New => {
             let outcome = match &envelope.command {
-                Command::Batch(batch) => batch::decide(view, at, (envelope, batch), &mut trail, &mut changes)?,
+                Command::Batch(batch) => batch::decide(view, at, envelope, batch, &mut trail, &mut changes)?,
                 _ => decide_and_audit(view, at, envelope, &mut trail, &mut changes)?,
             };
             store_outcome(&mut changes, envelope, &outcome);
             outcome
         }
     };
+    // A rejected `CreateCluster` writes nothing.
     if !has_cluster && matches!(final_outcome, Outcome::Rejected(_)) {
         return Ok(Applied::without_changes(final_outcome));
     }
-    let requests = if let Command::Batch(batch) = &envelope.command { batch.request_count() } else { 0 };
-    if log_id.index.is_multiple_of(PURGE_EVERY) || requests > 0 {
-        // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
-        let mut rows = Overlay::new(view);
-        rows.write(changes);
-        rows.write(purge_outcomes(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
-        changes = rows.into_changes();
-    }
+
+    let mut changes = purge_if_due(view, log_id.index, at, &envelope.command, &mut trail, changes)?;
     trail.head().last_time = Some(at);
     let audit = trail.finish(view, &mut changes)?;
     Ok(Applied { outcome: final_outcome, changes, audit })
@@ -100,6 +97,7 @@ impl Applied {
     }
 }
 
+/// The result of steps 2 to 5.
 enum RequestAdmission {
     New,
     Repeated(StoredOutcome),
@@ -150,6 +148,27 @@ fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) 
     mark(changes, stored_outcomes::outcome_expiry_key(*not_after, *request_id));
 }
 
+/// Returns `changes`, with the deletion of expired outcomes added if this log entry is due for a purge. A batch of requests always
+/// is, because it stores many outcomes at once.
+fn purge_if_due(
+    view: &dyn View,
+    log_index: u64,
+    at: ClusterTime,
+    command: &Command,
+    trail: &mut AuditAppender,
+    changes: Changes,
+) -> Result<Changes, ViewFault> {
+    let requests = if let Command::Batch(batch) = command { batch.request_count() } else { 0 };
+    if !log_index.is_multiple_of(PURGE_EVERY) && requests == 0 {
+        return Ok(changes);
+    }
+    // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
+    let mut rows = Overlay::new(view);
+    rows.write(changes);
+    rows.write(purge_outcomes(&rows, at, trail, PURGED_MAX + 2 * requests)?);
+    Ok(rows.into_changes())
+}
+
 /// Deletes the outcomes of requests that have expired. The audit trail's head stores how far the purge got, because a search from
 /// the start would have to skip everything deleted so far.
 fn purge_outcomes(
@@ -182,14 +201,15 @@ fn decide_and_audit(
     trail: &mut AuditAppender,
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
+    // The required right also names the action and the object of the audit entry.
     let mut right = envelope.command.right(view)?;
-    let result = check_and_decide(view, at, envelope, &right)?;
-    match result {
+    match check_and_decide(view, at, envelope, &right)? {
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(rejection)) => {
             trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
+        // This kind of rejection still writes rows, such as the count of failed sign-ins.
         Ok(Effects { refusal: Some(rejection), changes: written, .. }) => {
             merge(changes, written);
             trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
@@ -202,6 +222,7 @@ fn decide_and_audit(
             }
             let accepted = audit_entry(&right, envelope, at, Ok(version));
             match reads {
+                // A node's report of reads is audited as those reads. Bookkeeping has an empty list, and gets no entry.
                 Some(reads) => reads.into_iter().for_each(|entry| trail.add(changes, entry)),
                 None if about.is_empty() => {
                     trail.add(changes, accepted.clone());
@@ -222,6 +243,8 @@ fn decide_and_audit(
     }
 }
 
+/// Checks the right, the format level and the limits, and runs the command's rule. If the rule accepts, also cancels the erasures
+/// and pending actions that the command makes obsolete.
 fn check_and_decide(
     view: &dyn View,
     at: ClusterTime,
@@ -246,6 +269,7 @@ fn check_and_decide(
     })
 }
 
+/// Returns when a cut-off unit accepted the command. That unit's clock is unchecked, so the time is capped at cluster time.
 fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
     envelope.command.made_at().map(|made_at| made_at.min(at))
 }

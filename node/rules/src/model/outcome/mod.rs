@@ -131,11 +131,11 @@ pub enum Rejection {
         #[n(1)]
         holder: AppointmentId,
     },
-    /// `end <= start`.
+    /// The interval does not end after its start.
     #[n(8)]
     #[error("{}", Phrase("code-EMPTY_INTERVAL"))]
     EmptyInterval,
-    /// Longer than [`crate::agenda::LENGTH_MS_MAX`].
+    /// Longer than [`crate::clinic::agenda::LENGTH_MS_MAX`].
     #[n(9)]
     #[error("{}", Phrase("code-INTERVAL_TOO_LONG"))]
     IntervalTooLong,

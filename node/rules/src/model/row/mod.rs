@@ -62,7 +62,7 @@ impl KeyRange {
         self
     }
 
-    /// Narrows the range to the keys that follow `place` when rows are read in `order`. `place` need not exist.
+    /// Narrows the range to the keys that follow `position` when rows are read in `order`. `position` need not exist.
     pub(crate) fn beyond(self, position: Vec<u8>, order: Order) -> Self {
         match order {
             Order::Ascending => self.after(&position),

@@ -10,7 +10,7 @@ use crate::model::level::{LEVEL_5, LEVEL_6, LEVEL_8, level};
 use crate::model::limits::{check_ids, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members::rows::cluster;
 use minicbor::{Decode, Encode};
 
@@ -117,48 +117,14 @@ impl Rule for ReportCopy {
                 return Err(Rejection::TooManyCopies.into());
             }
             (CopyEvent::BackedUp(content, medium), _) => {
-                let incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
-                let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
-                // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
-                if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
-                    return Err(Rejection::Denied.into());
-                }
-                let connection = before.and_then(|row| row.medium.as_ref()).map_or(0, |medium| medium.connection);
-                let has_stayed =
-                    (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
-                let stayed = before.filter(|_| has_stayed);
-                // A report without a name keeps the stored name.
-                let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
-                // An earlier trial restore proves nothing about data of another timeline, or under another recovery key.
-                let is_continued = |row: &CopyRow| {
-                    row.confirmed_incarnation == Some(incarnation)
-                        && row.medium.as_ref().is_some_and(|it| it.recovery_key_number == medium.recovery_key_number)
-                };
-                let untried = |checks| CopyChecks { trial_restore_at: None, recovery_key_trial_at: None, ..checks };
-                CopyRow {
-                    checks: before.and_then(|row| if is_continued(row) { row.checks } else { row.checks.map(untried) }),
-                    medium: Some(CopyMedium { name, ..medium.clone() }),
-                    confirmed_incarnation: Some(incarnation),
-                    connected_since: stayed.and_then(|row| row.connected_since).or(Some(context.at)),
-                    plugged_into: self.is_unattended.then_some(context.via).or(stayed.and_then(|row| row.plugged_into)),
-                    ..CopyRow::new(content.clone(), context.at)
-                }
+                self.row_after_backup(context, &copies, before, content, medium)?
             }
             (CopyEvent::Failed(code), Some(row)) => CopyRow { failure: Some(*code), ..row },
             (CopyEvent::Checked(check), Some(row)) => {
-                let has_key = check.trial == Some(TrialRestoreKey::RecoveryKey);
-                if has_key && self.is_unattended {
+                if check.has_used_recovery_key() && self.is_unattended {
                     return Err(Rejection::Denied.into());
                 }
-                let read_ms = context.at.millis().saturating_sub_unsigned(check.oldest_read_age_ms);
-                let before = row.checks.unwrap_or_default();
-                let checks = CopyChecks {
-                    read_since: ClusterTime::saturating_from_millis(read_ms).max(before.read_since),
-                    trial_restore_at: check.trial.map(|_| context.at).or(before.trial_restore_at),
-                    recovery_key_trial_at: has_key.then_some(context.at).or(before.recovery_key_trial_at),
-                    repairs: before.repairs.saturating_add(check.has_repaired.into()),
-                };
-                CopyRow { checks: Some(checks), ..row }
+                CopyRow { checks: Some(check.added_to(row.checks.unwrap_or_default(), context.at)), ..row }
             }
             (CopyEvent::Reconnected, Some(row)) => {
                 CopyRow { connected_since: row.connected_since.or(Some(context.at)), ..row }
@@ -174,5 +140,65 @@ impl Rule for ReportCopy {
         let mut changes = Changes::new();
         put(&mut changes, rows::archive_copy_key(self.copy), &row);
         Ok(Effects::changed(0, changes))
+    }
+}
+
+impl ReportCopy {
+    /// Builds the copy's row after a successful backup. Rejects an unattended backup to a disk that no operator has confirmed.
+    fn row_after_backup(
+        &self,
+        context: &RuleContext<'_>,
+        copies: &[(CopyId, CopyRow)],
+        before: Option<&CopyRow>,
+        content: &CopyContent,
+        medium: &CopyMedium,
+    ) -> Result<CopyRow, RuleError> {
+        let incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
+        let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
+        // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
+        if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
+            return Err(Rejection::Denied.into());
+        }
+        let connection = before.and_then(|row| row.medium.as_ref()).map_or(0, |medium| medium.connection);
+        let is_here = before.is_some_and(|row| row.plugged_into == Some(context.via));
+        let is_same_connection =
+            (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
+        let still_connected = before.filter(|_| is_same_connection);
+        // A report without a name keeps the stored name.
+        let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
+        // An earlier trial restore proves nothing about data of another timeline, or under another recovery key.
+        let is_continued = |row: &CopyRow| {
+            row.confirmed_incarnation == Some(incarnation)
+                && row.medium.as_ref().is_some_and(|it| it.recovery_key_number == medium.recovery_key_number)
+        };
+        let untried = |checks| CopyChecks { trial_restore_at: None, recovery_key_trial_at: None, ..checks };
+        Ok(CopyRow {
+            checks: before.and_then(|row| if is_continued(row) { row.checks } else { row.checks.map(untried) }),
+            medium: Some(CopyMedium { name, ..medium.clone() }),
+            confirmed_incarnation: Some(incarnation),
+            connected_since: still_connected.and_then(|row| row.connected_since).or(Some(context.at)),
+            plugged_into: self
+                .is_unattended
+                .then_some(context.via)
+                .or(still_connected.and_then(|row| row.plugged_into)),
+            ..CopyRow::new(content.clone(), context.at)
+        })
+    }
+}
+
+impl CopyCheck {
+    fn has_used_recovery_key(&self) -> bool {
+        self.trial == Some(TrialRestoreKey::RecoveryKey)
+    }
+
+    /// Returns the summary of a copy's checks, including this check.
+    fn added_to(&self, summary: CopyChecks, now: ClusterTime) -> CopyChecks {
+        let read_ms = now.millis().saturating_sub_unsigned(self.oldest_read_age_ms);
+        CopyChecks {
+            read_since: ClusterTime::saturating_from_millis(read_ms).max(summary.read_since),
+            trial_restore_at: self.trial.map(|_| now).or(summary.trial_restore_at),
+            recovery_key_trial_at: self.has_used_recovery_key().then_some(now).or(summary.recovery_key_trial_at),
+            repairs: summary.repairs.saturating_add(self.has_repaired.into()),
+        }
     }
 }

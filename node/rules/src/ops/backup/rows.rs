@@ -3,8 +3,8 @@
 //! ```text
 //! 1c copy[16]                         CopyRow
 //! 1d number u32                       DrillRow
-//! b2                                  mark: a restore has left the images on the copy
-//! b3 chunk[32]                        mark: an operator has accepted that the chunk is lost
+//! b2                                  marker: a restore has left the images on the copy
+//! b3 chunk[32]                        marker: an operator has accepted that the chunk is lost
 //! e6 copy[16]                         CopyRow of a copy that is out of use, from format level 5 on
 //! ```
 

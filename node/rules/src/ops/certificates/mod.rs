@@ -4,7 +4,7 @@
 //! certificates expire on their own. Their rows give the audit trail a name, and let an operator revoke them.
 //!
 //! ```text
-//! Admit ──► valid ──► 90 lease days without NoteUse ──► lapsed ──► Admit (not for nodes) ──► valid
+//! Admit ──► valid ──► 90 lease days without a use   ──► lapsed ──► Admit (not for nodes) ──► valid
 //!             └──► Revoke ──► revoked, for good
 //! ```
 //! Leases are measured in *lease days*, not dates. One log entry advances the day counter by 31 at most, so neither a wrong clock

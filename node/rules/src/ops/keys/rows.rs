@@ -5,7 +5,7 @@
 //! 12 epoch u32                        Sealed: the epoch's key, wrapped by the root key
 //! 13 owner u8 | id[16]                WrappedKey
 //! e8                                  while keys are wrapped anew: the row from which some may still be under the former epoch
-//! e9 epoch u32                        NetworkKeys, from the first rotation on
+//! e9 epoch u32                        ClusterSigningKeys, from the first rotation on
 //! ```
 
 use crate::base::id::{PatientId, UnitId};

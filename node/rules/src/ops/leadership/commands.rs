@@ -266,6 +266,7 @@ fn check_may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), 
     Ok(())
 }
 
+/// Whether the node may hold the root key. Rejects an unknown node, and some callers need only that check.
 fn is_keyed_node(view: &dyn View, node: NodeId) -> Result<bool, RuleError> {
     let row = members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
     Ok(row.description.keyed)

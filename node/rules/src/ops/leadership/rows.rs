@@ -1,9 +1,9 @@
 //! Leadership rows: each leader change, the pending handover, and the policy.
 //!
 //! ```text
-//! 16 term u64                         LeadershipRow
+//! 16 term u64                         LeaderChangeRow
 //! 17                                  HandoverRow
-//! 18                                  LeadPolicy
+//! 18                                  LeadershipPolicy
 //! ```
 
 use crate::base::id::{ActorId, NodeId};

@@ -80,7 +80,7 @@ pub fn leaving_members(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>,
     Ok(leaving_members)
 }
 
-/// The site of each member that is not [`leaving_members`].
+/// The site of each member that is not among the [`leaving_members`].
 ///
 /// # Errors
 /// The rows cannot be read.

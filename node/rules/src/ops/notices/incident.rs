@@ -3,22 +3,22 @@
 use crate::base::time::ClusterTime;
 use minicbor::{Decode, Encode};
 
-/// Trouble that returns within this time is a relapse, and a relapse ends only after this much calm.
+/// A problem that returns within this time is a relapse, and a relapse ends only after this long without the problem.
 const RELAPSE_MS: i64 = 3_600_000;
 
-/// The latest trouble of one topic.
+/// The latest occurrence of one kind of problem, its *topic*.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoticeIncident {
-    /// Such as `silent-2`.
+    /// Identifies the kind of problem, such as `silent-2`.
     #[n(0)]
     pub topic: String,
     /// Describes the problem, for the e-mail that announces its end.
     #[n(1)]
     pub title: String,
-    /// When the trouble began.
+    /// When the problem began.
     #[n(2)]
     pub since: ClusterTime,
-    /// When the trouble was last seen. `None` while the incident is open.
+    /// When the problem was last seen. `None` while the incident is open.
     #[n(3)]
     pub ended: Option<ClusterTime>,
     /// The incident began soon after the previous one ended.
@@ -34,7 +34,7 @@ pub enum TopicState<'a> {
 }
 
 impl NoticeIncident {
-    /// The row that follows `last`, if a message is due. Trouble and calm both count once they have lasted `patience_ms`.
+    /// Returns the incident row that replaces `last`, if a notice is due. A failure and a recovery both count once they have lasted `delay_ms`.
     #[must_use]
     pub fn next(
         topic: &str,

@@ -1,8 +1,8 @@
 //! Rows of notices. None holds patient data, and none is encrypted with the root key, because the off-site node sends mail too.
 //!
 //! ```text
-//! 90                          Mail          92 time[8] | id             Notice
-//! 91 topic                    Incident      93 end[8] | node u64        Outage
+//! 90                          MailSettings    92 time[8] | id             Notice
+//! 91 topic                    NoticeIncident  93 end[8] | node u64        Outage
 //! 94 number u64               SensitiveChange
 //! ```
 
@@ -110,7 +110,7 @@ impl Notice {
     /// Whether this recipient needs no further attempt.
     #[must_use]
     pub fn is_done_for(&self, recipient: &str) -> bool {
-        self.done_recipients.iter().flatten().any(|done_recipients| done_recipients == recipient)
+        self.done_recipients.iter().flatten().any(|address| address == recipient)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Raises the format level, once every present or future member was found to run a binary that supports the new level. The
 //! proposer collects what the binaries support, and the rule checks against the rows that no such node was left out. The level
-//! never falls. [`level`](mod@crate::level) lists the levels and their features.
+//! never falls. `model::level` lists the levels and their features.
 
 mod commands;
 

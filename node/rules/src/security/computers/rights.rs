@@ -43,7 +43,7 @@ pub(super) fn load_active_computer(view: &dyn View, computer: &str) -> Result<Co
     if row.removed_at.is_some() { Err(Rejection::ComputerRemoved.into()) } else { Ok(row) }
 }
 
-/// Implements `right` and `level` of [`Rule`](crate::rule::Rule) for a command with a `computer` field, given its action.
+/// Implements `right` and `level` of [`Rule`](crate::model::rule::Rule) for a command with a `computer` field, given its action.
 macro_rules! computer_rule_basics {
     ($action:ident) => {
         fn right(

@@ -7,7 +7,7 @@
 //! bb computer[16] | deleted at[8] | number u64        FileName
 //! bc computer[16] | kind u8 | number u64              ClusterTime of arrival, for each file in use but a pack
 //! bd computer[16]                                     CopyProgress
-//! be node u64                                         ServerRow
+//! be node u64                                         ResticServerRow
 //! ```
 
 use crate::base::id::{ActorId, ComputerId, NodeId, UnitId, UploadId};

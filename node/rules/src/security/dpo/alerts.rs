@@ -224,14 +224,8 @@ impl Rule for NoteUse {
         let mut state = alert_scan(context.view)?;
         let mut about = Vec::new();
         state.from = state.from.max(self.from);
-        for ProgramPeak { program, day, charts } in self.peaks.iter().copied() {
-            let known: u32 = read(&edit, &peak_key(program, day))?.unwrap_or(0);
-            edit.put(peak_key(program, day), &known.max(charts));
-            // Each new day deletes up to two peaks that no comparison needs any more.
-            let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
-            for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
-                edit.delete(old);
-            }
+        for peak in &self.peaks {
+            record_peak(&mut edit, *peak)?;
         }
         if let Some(NewAlert { id, usage, mail: (subject, body) }) = self.alert.clone()
             && !is_raised(context.view, &usage)?
@@ -260,6 +254,17 @@ impl Rule for NoteUse {
             Effects { affected: about, ..Effects::changed(0, changes) }
         })
     }
+}
+
+fn record_peak(edit: &mut Edit<'_>, ProgramPeak { program, day, charts }: ProgramPeak) -> Result<(), ViewFault> {
+    let known: u32 = read(edit, &peak_key(program, day))?.unwrap_or(0);
+    edit.put(peak_key(program, day), &known.max(charts));
+    // Each new day deletes up to two peaks that no comparison needs any more.
+    let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
+    for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
+        edit.delete(old);
+    }
+    Ok(())
 }
 
 /// A person explains the alert with this number.

@@ -12,7 +12,7 @@
 //! ```text
 //! a8 kind u8 | number u32            CopyRequestRow, AlertRow, IncidentRow or ReviewRow
 //! a9 incident u32 | entry u32        IncidentEntryRow    aa review u32 | place u32     Grantee
-//! ab kind u8 | actor[16] | time[8]   mark of an alert    ac program[16] | day u32      u32: charts in its busiest hour
+//! ab kind u8 | actor[16] | time[8]   marker of an alert    ac program[16] | day u32      u32: charts in its busiest hour
 //! ad 0, 1, 2                         PrivacySettings, the encrypted statement, AlertScan
 //! ae holder                          Residence
 //! ```

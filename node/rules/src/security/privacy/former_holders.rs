@@ -112,7 +112,7 @@ pub(super) fn note_later_holders(edit: &mut Edit<'_>, newest: &dyn View, at: Clu
     Ok(())
 }
 
-/// The suffix of the `place` of a copy that stands for a server from before a restore.
+/// The suffix of the `location` of a copy that stands for a server from before a restore.
 pub const FORMER_SERVER_SUFFIX: &str = " (computador anterior, former computer)";
 
 fn former_server_id(node: NodeId, row: &NodeRow) -> CopyId {

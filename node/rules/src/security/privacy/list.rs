@@ -148,10 +148,10 @@ impl Rule for LoadErasureList {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
         if self.entries.is_empty() {
-            let list_checked_in = cluster(context.view)?.map_or(0, |row| row.incarnation());
+            let list_checked_incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
             edit.put(
                 erasure_rows::privacy_head_key(),
-                &PrivacyHead { list_checked_incarnation: list_checked_in, ..erasure_rows::privacy_head(context.view)? },
+                &PrivacyHead { list_checked_incarnation, ..erasure_rows::privacy_head(context.view)? },
             );
         }
         for list_entry in self.entries.iter().filter(|_| self.is_verified) {
@@ -168,35 +168,45 @@ impl Rule for LoadErasureList {
         if patients.is_empty() {
             Ok(Effects::changed(0, edit.into_changes()))
         } else if self.is_verified {
-            // Cancel undecided erasures whose patients are all erased, so that nobody is asked to decide about them.
-            for other in erasure_rows::open_erasures(context.view)?.into_iter().filter(ErasureRow::is_undecided) {
-                let mut is_settled = true;
-                for one in &other.patients {
-                    is_settled &= patients.iter().any(|listed| listed.patient == one.patient)
-                        || is_erased(context.view, one.patient)?;
-                }
-                if is_settled {
-                    let stage = ErasureProgress::Cancelled(context.at, CancellationCause::PatientChanged);
-                    ErasureRow { stage, ..other }.save(&mut edit)?;
-                }
-            }
-            let row = ErasureRow::new(context.view, ErasureReason::Listed, patients, context.at)?;
-            erase(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
+            erase_verified_patients(context, edit, patients)
         } else {
-            // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
-            // the patient.
-            for one in &patients {
-                let number = erasure_rows::undecided_erasure_of(&edit, one.patient)?;
-                if let Some(other) = number.map(|number| erasure_rows::erasure(&edit, number)).transpose()?.flatten() {
-                    after_cancellation(other, context, CancellationCause::Restore).save(&mut edit)?;
-                }
-            }
-            let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.at)?;
-            row.save(&mut edit)?;
-            announce_in_edit(context, &mut edit, SensitiveKind::ErasureRequested)?;
-            Ok(into_effects(&row, edit))
+            hide_doubted_patients(context, edit, patients)
         }
     }
+}
+
+/// Erases the patients of a verified list at once.
+fn erase_verified_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients: Vec<ErasureTarget>) -> RuleResult {
+    // Cancel undecided erasures whose patients are all erased, so that nobody is asked to decide about them.
+    for other in erasure_rows::open_erasures(context.view)?.into_iter().filter(ErasureRow::is_undecided) {
+        let mut is_settled = true;
+        for one in &other.patients {
+            is_settled &=
+                patients.iter().any(|listed| listed.patient == one.patient) || is_erased(context.view, one.patient)?;
+        }
+        if is_settled {
+            let stage = ErasureProgress::Cancelled(context.at, CancellationCause::PatientChanged);
+            ErasureRow { stage, ..other }.save(&mut edit)?;
+        }
+    }
+    let row = ErasureRow::new(context.view, ErasureReason::Listed, patients, context.at)?;
+    erase(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
+}
+
+/// Opens a doubted erasure, which hides the patients of an unverified list until two people decide.
+fn hide_doubted_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients: Vec<ErasureTarget>) -> RuleResult {
+    // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
+    // the patient.
+    for one in &patients {
+        let number = erasure_rows::undecided_erasure_of(&edit, one.patient)?;
+        if let Some(other) = number.map(|number| erasure_rows::erasure(&edit, number)).transpose()?.flatten() {
+            after_cancellation(other, context, CancellationCause::Restore).save(&mut edit)?;
+        }
+    }
+    let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.at)?;
+    row.save(&mut edit)?;
+    announce_in_edit(context, &mut edit, SensitiveKind::ErasureRequested)?;
+    Ok(into_effects(&row, edit))
 }
 
 /// Stores a unit's signature of the current erasure list, and e-mails the list to the clinic.

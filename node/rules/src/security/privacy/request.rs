@@ -34,7 +34,7 @@ pub struct RequestErasure {
     /// Any registration of each person.
     #[n(0)]
     pub patients: Vec<PatientId>,
-    /// [`ErasureReason::Expired`] or [`ErasureReason::RequestErasure`].
+    /// [`ErasureReason::Expired`] or [`ErasureReason::Request`].
     #[n(1)]
     pub basis: ErasureReason,
 }

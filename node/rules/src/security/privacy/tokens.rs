@@ -1,8 +1,8 @@
 //! The keyed digests by which a node recognises an erased patient whom a program or an import sends again.
 //!
 //! ```text
-//! 35 token[32] | patient[16]    mark; the patient is nil if another cluster has erased them
-//! 35 zeros[32] | label[16]      mark: the officer has released this label
+//! 35 token[32] | patient[16]    marker; the patient is nil if another cluster has erased them
+//! 35 zeros[32] | label[16]      marker: the officer has released this label
 //! 36 digest[32]                 encrypted key of another cluster's tokens
 //! ```
 //! A unit writes the tokens just before the erasure, while it can still decrypt the registration. They take effect with the

@@ -224,7 +224,7 @@ impl Rule for NoteRoot {
     }
 }
 
-/// The rotation with this root key, if it has neither switched nor been cancelled.
+/// Loads the rotation with this root key, and rejects one that has switched or was cancelled.
 pub(super) fn proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, RuleError> {
     let row = rows::rotation(view)?.filter(|row| row.root == root && row.stage == RotationStage::Proposed);
     Ok(row.ok_or(Rejection::WrongStage)?)

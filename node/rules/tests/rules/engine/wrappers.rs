@@ -43,7 +43,7 @@ fn opposite(mut command: Command) -> Option<Command> {
     Some(command)
 }
 
-/// Returns the outcome of the command wrapped in `carrier`, or `None` if the wrapper does not accept such a command.
+/// Returns the outcome of the command wrapped by `wrap`, or `None` if the wrapper does not accept such a command.
 fn wrapped_outcome(world: &World, command: &Command, wrap: impl FnOnce(Command) -> Command) -> Option<Outcome> {
     let outcome = world.clone().send_as(entitled_actor(command), wrap(command.clone()));
     assert_ne!(outcome, rejected(Rejection::Denied), "{command:?}");

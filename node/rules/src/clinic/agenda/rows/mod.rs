@@ -3,7 +3,7 @@
 //! ```text
 //! 40 appointment[16]                                             AppointmentRow
 //! 41 of u8 | id[16] | occupancy u8 | length class u8
-//!    | start[8] | appointment[16] | end[8]                       mark
+//!    | start[8] | appointment[16] | end[8]                       marker
 //! 42 of u8 | id[16] | length class u8                            u64: held bookings
 //! 43, 44                                                         see `versions`
 //! 45 of u8 | id[16]                                              blocks of a professional or room
@@ -256,7 +256,7 @@ const WINDOW_BYTES: usize = 1 + 17 + 1 + 1 + 5;
 
 /// Returns the length of the prefix that identifies the key's *window*: a group of index rows that overlap searches read
 /// repeatedly, and that a store may therefore cache. `None` for rows that are not searched that way. Keys that share the prefix
-/// are in one window, and every row in a window is a mark (a key without a value).
+/// are in one window, and every row in a window is a marker (a key without a value).
 pub fn window_bytes(key: &[u8]) -> Option<usize> {
     (prefix_of(key) == prefix::AGENDA.byte() && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
 }

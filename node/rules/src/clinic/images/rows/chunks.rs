@@ -3,7 +3,7 @@
 //! ```text
 //! 8d chunk[32] | upload[16] | part u32                           ChunkRow
 //! 8e chunk[32]                                                   TombstoneRow
-//! 8f node u64 | committed[8] | upload[16] | part u32             ExpectedRow
+//! 8f node u64 | committed[8] | upload[16] | part u32             ExpectedPartRow
 //! ```
 
 use super::{PartId, UploadState, upload};

@@ -6,11 +6,11 @@
 //! ```text
 //! 80                                  ImagesHead           88 upload[16] | part u32 | node u64   ReceiptRow
 //! 83 upload[16]                       UploadRow            89 image[16]                          ImageRow
-//! 84 lease until[8] | upload[16]      mark                 8a image[16]                          UploadId
-//! 85 patient[16] | upload[16]         mark                 8b patient[16] | taken[8] | image[16] mark
-//! 86 upload[16]                       mark                 8c unit[16] | committed[8] | image[16]    mark
+//! 84 lease until[8] | upload[16]      marker               8a image[16]                          UploadId
+//! 85 patient[16] | upload[16]         marker               8b patient[16] | taken[8] | image[16] marker
+//! 86 upload[16]                       marker               8c unit[16] | committed[8] | image[16]    marker
 //! 87 upload[16] | part u32            PartRow              8d to 8f                              see `chunks`
-//! b0 patient[16] | taken[8] | document[16]    mark         b1 unit[16] | taken[8] | document[16] mark
+//! b0 patient[16] | taken[8] | document[16]    marker       b1 unit[16] | taken[8] | document[16] marker
 //! ```
 
 mod chunks;

@@ -170,7 +170,7 @@ pub struct DesiredRoleRow {
     pub changed_at: ClusterTime,
     #[n(2)]
     pub by: ActorId,
-    /// At most [`REASON_BYTES_MAX`](crate::bounds::REASON_BYTES_MAX). Empty if the change only follows from an earlier decision.
+    /// At most [`REASON_BYTES_MAX`](crate::model::limits::REASON_BYTES_MAX). Empty if the change only follows from an earlier decision.
     #[n(3)]
     pub reason: String,
     /// The node that this one replaces once it has caught up.

@@ -19,7 +19,7 @@ fn import() -> ImportId {
     ImportId::from_bytes(id(17, 1))
 }
 
-/// Generates commands about one patient. The ids of objects and chunks encode their patient: `whom * 16 + n`.
+/// Generates commands about one patient. The ids of objects and chunks encode their patient: `patient_number * 16 + n`.
 fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
     let whom = [1, 2, 3, 3, 5][usize::from(whom % 5)];
     let (n, seen_version) = (whom * 16 + n % 4, 1 + u32::from(b % 2));
