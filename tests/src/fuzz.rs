@@ -19,7 +19,7 @@ mod snapshots;
 mod trust;
 mod wire;
 // The fixture of the rules' tests, which builds a sample of every command and derives commands from bytes.
-#[allow(dead_code, reason = "the rules' own tests use more of it")]
+#[allow(dead_code, unused_imports, reason = "the rules' own tests use more of it")]
 #[path = "../../node/rules/tests/rules/world/mod.rs"]
 mod world;
 
