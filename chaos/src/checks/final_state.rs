@@ -22,7 +22,7 @@ const AUDIT_DELAY_MAX: Duration = Duration::from_secs(5);
 const NODES_AT_ONCE: usize = 10;
 
 /// Compares the audit trail and each node's rows with the responses that clients got. The outboxes must be empty, and no request
-/// of unknown outcome may still take effect. Returns the calls as [`provisional::settle`] leaves them.
+/// of unknown outcome may still take effect. Returns the calls as [`provisional::resolve_calls`] leaves them.
 ///
 /// # Errors
 /// The cluster does not respond.
@@ -30,7 +30,7 @@ pub(crate) async fn check_final_state(end: &FinalCheck<'_>, findings: &mut Findi
     // The last reads may not have reached the audit trail yet.
     tokio::time::sleep(AUDIT_DELAY_MAX).await;
     let AuditTrail { entries: audit_trail, record_reads, image_reads, changes } =
-        audit_trail(&end.auditor, end.calls).await.context("cannot read the audit trail")?;
+        read_audit_trail(&end.auditor, end.calls).await.context("cannot read the audit trail")?;
     for call in end.calls {
         let is_invalid = matches!(call.outcome, Outcome::Refused { code: refusal::INVALID, .. });
         findings.require(!is_invalid, "fit", || format!("{:?} was refused as invalid", call.operation));
@@ -44,7 +44,7 @@ pub(crate) async fn check_final_state(end: &FinalCheck<'_>, findings: &mut Findi
     images::check_image_reads(&end.image_ledger, &image_reads, &end.faked_syncs, findings);
     images::check_all(end, findings).await?;
     end.watcher.compare(&changes, findings).await;
-    let records: Vec<Id> = replay.records().collect();
+    let records: Vec<Id> = replay.record_ids().collect();
     let reads = end.nodes.iter().map(|node| read_node_data(end, node, &records));
     let mut reads = pin!(stream::iter(reads).buffered(NODES_AT_ONCE));
     while let Some(data) = reads.next().await {
@@ -110,7 +110,7 @@ struct AuditTrail {
     changes: Vec<WatchedChange>,
 }
 
-async fn audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrail, plantao_client::Error> {
+async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrail, plantao_client::Error> {
     let request = v1::ListEntriesRequest { read: Some(LINEARIZABLE), from_sequence: 1, ..Default::default() };
     let mut entries = pin!(auditor.entries(request));
     let mut audit_trail = AuditTrail::default();

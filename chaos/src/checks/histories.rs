@@ -1,7 +1,7 @@
 //! Splits a history into independent objects, and checks each object for linearizability. A record is one object. All bookings of
 //! one day in all units are also one object, because no call of the workload spans two days.
 //!
-//! A provisional call is checked once [`super::provisional::settle`] has resolved it. Until then its object is undecided.
+//! A provisional call is checked once [`super::provisional::resolve_calls`] has resolved it. Until then its object is undecided.
 
 use super::linearizability::{SearchResult, Specification, TimedCall};
 use super::model::{AgendaDayModel, RecordModel, double_booking};

@@ -1,7 +1,7 @@
 //! Checks that every acknowledged image is readable, byte for byte, on nodes with the root key, and eventually has three copies.
 
 use super::{FakedSyncPeriod, FinalCheck, Findings};
-use crate::workload::{ImageLedger, ImageRead, ReadResult, look_at};
+use crate::workload::{ImageLedger, ImageRead, ReadResult, look};
 use anyhow::Context;
 use bytes::Bytes;
 use plantao_client::services::LINEARIZABLE;
@@ -113,7 +113,7 @@ fn random_range(length: usize, rng: &mut SeededRng) -> Range<usize> {
 async fn read_image_with_retries(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> ReadResult {
     let mut result = ReadResult::Unavailable;
     for _ in 0..3 {
-        result = look_at(only, image, stored, part.clone()).await;
+        result = look(only, image, stored, part.clone()).await;
         if result != ReadResult::Unavailable {
             break;
         }

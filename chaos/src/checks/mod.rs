@@ -12,7 +12,7 @@ pub(crate) mod provisional;
 pub(crate) mod replay;
 pub(crate) mod watch;
 
-pub(crate) use histories::{check as histories, check_no_false_expiry};
+pub(crate) use histories::{check, check_no_false_expiry};
 
 use crate::workload::history::Call;
 use crate::workload::{ImageLedger, WorkloadClinic};

@@ -105,7 +105,7 @@ impl Specification for AgendaDayModel {
 
     fn step(&self, state: &Bookings, (operation, observed): &(Operation, Outcome)) -> Option<Bookings> {
         let decision = match operation {
-            Operation::Book { appointment, patient, slot } => book(state, *appointment, *patient, *slot),
+            Operation::Book { appointment, patient, slot } => decide_booking(state, *appointment, *patient, *slot),
             Operation::Move { appointment, seen, slot } => {
                 with_booking(state, *appointment, *seen, |booking| move_booking(state, booking, *slot))
             }
@@ -157,7 +157,7 @@ fn put(bookings: &Bookings, booking: Booking) -> Bookings {
     Rc::new(bookings)
 }
 
-fn book(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> Decision<Bookings> {
+fn decide_booking(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> Decision<Bookings> {
     if let Some(there) = bookings.get(&id) {
         let same = there.patient == patient && there.slot == slot && there.stage.occupies_slot();
         return match same {

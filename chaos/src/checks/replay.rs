@@ -24,7 +24,7 @@ use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::rows::WrappedKey;
 use plantao_node_rules::{
     Actor, ActorId, AppointmentId, ClusterId, ClusterTime, Command, Envelope, Interval, KeyId, LogId, MemView, NodeId,
-    Outcome as Decided, PatientId, PractitionerId, RecordId, RequestId, Role, RoomId, Sealed, UnitId, rows,
+    Outcome as RuleOutcome, PatientId, PractitionerId, RecordId, RequestId, Role, RoomId, Sealed, UnitId, rows,
 };
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -57,6 +57,16 @@ pub(crate) struct FinalState {
 /// A log index, and the bookings that an agenda showed from that index on.
 type AgendaAtIndex = (u64, Vec<Booking>);
 
+/// One version of a record in the log.
+#[derive(Clone, Copy, Debug)]
+struct RecordVersion {
+    /// The log index that created the version.
+    index: u64,
+    version: u32,
+    /// The number in the version's document.
+    value: u64,
+}
+
 /// The result of replaying the log through the rules.
 #[derive(Debug, Default)]
 pub(crate) struct Replay {
@@ -64,14 +74,14 @@ pub(crate) struct Replay {
     decided: BTreeMap<Id, AuditedRequest>,
     /// The log index at which each request changed something, and a counter that orders the requests of one batch.
     effects: BTreeMap<Id, (u64, usize)>,
-    /// The log index, version and document number of every version of each record, in order.
-    records: BTreeMap<Id, Vec<(u64, u32, u64)>>,
-    /// Index and row of every version of a booking, in order of the log.
+    /// Every version of each record, in order.
+    records: BTreeMap<Id, Vec<RecordVersion>>,
+    /// Every version of every booking with its log index, in log order.
     bookings: Vec<(u64, Booking)>,
 }
 
 impl Replay {
-    /// Replays every request of the workload through the rules. `trail` must be in log order.
+    /// Replays every request of the workload through the rules. `audit_trail` must be in log order.
     pub(crate) fn of(calls: &[Call], audit_trail: &[AuditedRequest], findings: &mut Findings) -> Self {
         let operations: BTreeMap<Id, &Operation> =
             calls.iter().filter_map(|call| Some((call.request?, &call.operation))).collect();
@@ -130,8 +140,8 @@ impl Replay {
                 rules.record(*record).map(|found| {
                     let versions = self.records.entry(*record).or_default();
                     match found {
-                        Some((version, value)) if versions.last().map(|last| last.1) != Some(version) => {
-                            versions.push((entry.index, version, value));
+                        Some((version, value)) if versions.last().map(|last| last.version) != Some(version) => {
+                            versions.push(RecordVersion { index: entry.index, version, value });
                         }
                         _ => {}
                     }
@@ -231,9 +241,9 @@ impl Replay {
             let found = match (&call.operation, &call.outcome) {
                 (Operation::ReadRecord { record, .. }, Outcome::Record { version, value, as_of }) => {
                     let versions = self.records.get(record).map(Vec::as_slice).unwrap_or_default();
-                    let shown = versions.iter().position(|(_, it, number)| it == version && Some(*number) == *value);
+                    let shown = versions.iter().position(|it| it.version == *version && Some(it.value) == *value);
                     // The next version must not have existed yet at the index that the response names.
-                    shown.is_some_and(|at| versions.get(at + 1).is_none_or(|(index, ..)| *index > as_of.index))
+                    shown.is_some_and(|at| versions.get(at + 1).is_none_or(|next| next.index > as_of.index))
                 }
                 (Operation::ListAgenda { unit, from_ms, to_ms, .. }, Outcome::Agenda { bookings, as_of }) => {
                     let states = agendas
@@ -276,8 +286,7 @@ impl Replay {
         findings.compared += 1;
         let expected: BTreeMap<Id, Booking> = self.bookings.iter().map(|(_, booking)| (booking.id, *booking)).collect();
         compare_rows(&state.node, "booking", &expected, &state.bookings, findings);
-        let last =
-            |versions: &Vec<(u64, u32, u64)>| versions.last().map(|(_, version, value)| (*version, Some(*value)));
+        let last = |versions: &Vec<RecordVersion>| versions.last().map(|it| (it.version, Some(it.value)));
         let expected = self.records.iter().filter_map(|(record, versions)| Some((*record, last(versions)?))).collect();
         compare_rows(&state.node, "record", &expected, &state.records, findings);
         let bookings: Vec<Booking> = state.bookings.values().copied().collect();
@@ -309,7 +318,7 @@ impl Replay {
         match operation {
             Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {
                 let mut all = self.records.get(record).into_iter().flatten();
-                all.any(|(_, version, number)| versions.contains(version) && number == value)
+                all.any(|it| versions.contains(&it.version) && it.value == *value)
             }
             Operation::Book { slot, .. } | Operation::Move { slot, .. } => bookings.any(|it| it.slot == *slot),
             // A closed visit has also passed through the arrival.
@@ -322,7 +331,7 @@ impl Replay {
     }
 
     /// Returns the ids of the records in the log.
-    pub(crate) fn records(&self) -> impl Iterator<Item = Id> + '_ {
+    pub(crate) fn record_ids(&self) -> impl Iterator<Item = Id> + '_ {
         self.records.keys().copied()
     }
 }
@@ -486,11 +495,11 @@ impl ModelCluster {
         let applied = plantao_node_rules::apply(&self.0, log_id, &envelope).map_err(|fault| fault.to_string())?;
         self.0.write(&applied.changes);
         Ok(match applied.outcome {
-            Decided::Confirmed { version, changed, .. } => RuleDecision { refusal: 0, version, changed },
-            Decided::ConfirmedWithConflict { .. } | Decided::Batch(_) => {
+            RuleOutcome::Confirmed { version, changed, .. } => RuleDecision { refusal: 0, version, changed },
+            RuleOutcome::ConfirmedWithConflict { .. } | RuleOutcome::Batch(_) => {
                 RuleDecision { refusal: 0, version: 1, changed: true }
             }
-            Decided::Rejected(rejection) => RuleDecision { refusal: rejection.code(), version: 0, changed: false },
+            RuleOutcome::Rejected(rejection) => RuleDecision { refusal: rejection.code(), version: 0, changed: false },
         })
     }
 

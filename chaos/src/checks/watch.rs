@@ -1,4 +1,4 @@
-//! A client (a "screen") that watches all changes of the cluster during the faults. Whatever happens to its connections, it must
+//! A client that watches all changes of the cluster during the faults. Whatever happens to its connections, it must
 //! receive each change exactly once, in log order.
 
 use super::Findings;

@@ -18,7 +18,7 @@ pub(super) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
             anyhow::bail!("the profile members needs --world sim")
         }
         WorldName::Process => until_signal(seeds(arguments)).await,
-        WorldName::Sim => until_signal(simulated::run(arguments)).await,
+        WorldName::Sim => until_signal(simulated::run_simulated_seeds(arguments)).await,
     }
 }
 

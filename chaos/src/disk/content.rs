@@ -184,7 +184,7 @@ impl FileContent {
         }
     }
 
-    /// Discards the unsynced changes, except those that `keep` lets survive.
+    /// Discards the unsynced changes, except those that `policy` lets survive.
     pub(super) fn lose_power(
         &mut self,
         policy: SurvivalPolicy,

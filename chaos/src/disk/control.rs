@@ -94,7 +94,7 @@ impl Disk {
             ["heal"] => Ok(format!("met={}", self.set_faults(super::faults::DiskFaults::heal))),
             ["show"] => {
                 let state = self.state();
-                let (files, names, bytes) = state.store.unsynced();
+                let (files, names, bytes) = state.store.count_unsynced();
                 Ok(format!("files={files} names={names} bytes={bytes} met={}", state.faults.hits()))
             }
             _ => Err("it is no order".to_owned()),

@@ -65,7 +65,7 @@ impl DiskFaults {
     }
 
     /// Returns the longest time that `call` stalls, if a stall applies to it.
-    pub(super) fn stall(&mut self, call: CallKind) -> Option<Duration> {
+    pub(super) fn begin_stall(&mut self, call: CallKind) -> Option<Duration> {
         let (most, syncs_only) = self.stall?;
         (!syncs_only || call == CallKind::Sync).then(|| {
             self.hits += 1;

@@ -39,7 +39,7 @@ pub(crate) enum SurvivalPolicy {
     Holes,
 }
 
-/// What a power cut did to unsynced changes.
+/// Counts the unsynced changes that a power cut lost, kept or tore.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct PowerCutReport {
     /// The writes and length changes that were lost; the next field counts those that were kept.
@@ -79,10 +79,10 @@ impl Disk {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Applies the active faults to a call: delays it, fails it, or returns the locked state and a verdict.
+    /// Applies the active faults to a call: delays it, fails it, or returns the locked state and the call's effect.
     fn admit(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, CallEffect), Errno> {
         let mut state = self.state();
-        if let Some(most) = state.faults.stall(call) {
+        if let Some(most) = state.faults.begin_stall(call) {
             let until = Instant::now() + most;
             let epoch = state.faults.epoch();
             // A stall ends when the disk is healed or when its time is up.
@@ -151,7 +151,7 @@ impl Disk {
         read(&mut state.store)
     }
 
-    /// Never stalls or fails, because the kernel itself closes files.
+    /// Closes a file. This never stalls or fails, because the kernel itself closes files.
     fn close(&self, handle: u64) {
         self.state().store.close(handle);
     }

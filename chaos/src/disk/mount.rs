@@ -228,13 +228,12 @@ impl Filesystem for FuseDisk {
     }
 
     fn readdir(&self, _: &Request, inode: INodeNo, _: FileHandle, offset: u64, mut reply: ReplyDirectory) {
-        let listed = match self.0.read_metadata(|store| store.list(inode.0)) {
+        let mut listed = match self.0.read_metadata(|store| store.list(inode.0)) {
             Ok(listed) => listed,
             Err(error) => return reply.error(code(error)),
         };
         let dots = [".", ".."].map(|name| (inode.0, true, name.into()));
         // Entries are sorted by inode number, which only grows, so a listing read in parts skips nothing after a removal.
-        let mut listed: Vec<(u64, bool, std::ffi::OsString)> = listed;
         listed.sort_unstable();
         let places =
             dots.into_iter().zip([1, 2]).map(|((inode, is_directory, name), place)| (place, inode, is_directory, name));

@@ -349,7 +349,7 @@ impl FileTree {
     }
 
     /// Returns the number of files with unsynced changes, the number of unsynced directory changes, and the unsynced bytes.
-    pub(super) fn unsynced(&self) -> (usize, usize, u64) {
+    pub(super) fn count_unsynced(&self) -> (usize, usize, u64) {
         let files = || {
             self.inodes.values().filter_map(|inode| match &inode.body {
                 Body::File(content) => Some(content),
@@ -360,7 +360,7 @@ impl FileTree {
         (unsynced, self.unsynced.len(), files().map(FileContent::unsynced_bytes).sum())
     }
 
-    /// Discards the unsynced changes, except those that `keep` lets survive, and closes all open files.
+    /// Discards the unsynced changes, except those that `policy` lets survive, and closes all open files.
     pub(super) fn lose_power(&mut self, policy: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
         let mut cut = PowerCutReport::default();
         self.open.clear();

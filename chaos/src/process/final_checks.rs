@@ -1,7 +1,7 @@
 //! Compares the cluster's final state with the history of the run.
 
 use super::testbed::Testbed;
-use crate::checks::plaintext::{Needle, search as search_files};
+use crate::checks::plaintext::{Needle, search};
 use crate::checks::watch::WatchedChanges;
 use crate::checks::{FakedSyncPeriod, FinalCheck, Findings, final_state};
 use crate::workload::history::{Call, Outcome};
@@ -87,7 +87,7 @@ pub(super) async fn check_final_state(
 pub(super) fn search_plaintext(testbed: &Testbed, findings: &mut Findings) -> anyhow::Result<()> {
     let needle = Needle::new(PLAINTEXT_MARKER);
     for node in testbed.cluster.nodes() {
-        let (found, bytes) = search_files(node.directory(), &needle).context("cannot search the files of a node")?;
+        let (found, bytes) = search(node.directory(), &needle).context("cannot search the files of a node")?;
         findings.searched_bytes += bytes;
         for file in found {
             let file = file.strip_prefix(node.directory()).unwrap_or(&file).to_owned();

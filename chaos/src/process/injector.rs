@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// How often the driver checks the nodes' processes and their memory.
+/// How often the injector checks the nodes' processes and their memory.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// For this long after a disk or clock fault, a node's exit still counts as caused by that fault.
 const FAULT_EFFECT_MAX: Duration = Duration::from_secs(10);
@@ -29,11 +29,14 @@ const REPAIR_TIME_MAX: Duration = Duration::from_secs(120);
 enum ScheduleEvent {
     Begin(usize),
     End(usize),
-    /// A flapping link goes down (`true`) or comes back (`false`).
-    Flip(usize, bool),
+    /// A flapping link is cut or comes back.
+    Flip {
+        nth: usize,
+        is_cut: bool,
+    },
 }
 
-/// Drives the faults of one run.
+/// Begins and ends the faults of one run against real processes.
 pub(super) struct Injector<'a> {
     pub(super) testbed: &'a mut Testbed,
     pub(super) world: &'a RealWorld,
@@ -79,7 +82,7 @@ pub(super) struct DirectoryCopy {
     pub(super) files: PathBuf,
 }
 
-/// The driver's results after the last fault.
+/// The injector's results after the last fault.
 pub(super) struct InjectorResults {
     pub(super) spans: Vec<FaultSpan>,
     /// The periods in which a node's disk lost durable data.
@@ -123,7 +126,9 @@ impl<'a> Injector<'a> {
             steps.extend([(*from_ms, ScheduleEvent::Begin(nth)), (*to_ms, ScheduleEvent::End(nth))]);
             if let Fault::Flap { every_ms, .. } = fault {
                 let times = (from_ms + every_ms..*to_ms).step_by(usize::try_from(*every_ms)?);
-                steps.extend(times.enumerate().map(|(flip, at)| (at, ScheduleEvent::Flip(nth, flip % 2 == 1))));
+                steps.extend(
+                    times.enumerate().map(|(flip, at)| (at, ScheduleEvent::Flip { nth, is_cut: flip % 2 == 1 })),
+                );
             }
         }
         steps.sort_by_key(|(at, _)| *at);
@@ -132,7 +137,7 @@ impl<'a> Injector<'a> {
             match step {
                 ScheduleEvent::Begin(nth) => self.begin(nth).await?,
                 ScheduleEvent::End(nth) => self.end(nth).await?,
-                ScheduleEvent::Flip(nth, is_cut) => {
+                ScheduleEvent::Flip { nth, is_cut } => {
                     if let Some(cut) = self.active.get_mut(&nth) {
                         *cut = is_cut;
                         self.update_link_faults()?;
@@ -245,32 +250,28 @@ impl<'a> Injector<'a> {
         Ok(())
     }
 
-    /// Injects a fault, or returns the reason for skipping it.
-    async fn inject(&mut self, nth: usize, fault: Fault, nodes: &[usize]) -> anyhow::Result<Option<&'static str>> {
-        let is_held = |kind: &dyn Fn(&Fault) -> bool| {
-            let held = self.active.keys().filter_map(|other| self.spans.get(other));
-            held.filter(|span| kind(&span.fault)).any(|span| span.nodes.iter().any(|node| nodes.contains(node)))
+    /// Returns the reason why a fault on these nodes cannot be injected beside the active faults, if there is one.
+    fn reason_to_skip(&self, fault: Fault, nodes: &[usize]) -> Option<&'static str> {
+        let active = || self.active.keys().filter_map(|nth| self.spans.get(nth));
+        let is_under_fault = |is_kind: &dyn Fn(&Fault) -> bool| {
+            active().any(|span| is_kind(&span.fault) && span.nodes.iter().any(|node| nodes.contains(node)))
         };
-        let is_stopped = nodes.iter().any(|at| self.down.contains(at) || self.paused.contains(at));
-        let others = || self.active.keys().filter_map(|other| self.spans.get(other));
-        if self.repair.is_under_way || others().any(|span| span.fault.must_run_alone()) {
-            return Ok(Some("one copy may have lost something"));
-        }
-        if fault.must_run_alone() && (others().next().is_some() || !self.down.is_empty()) {
-            return Ok(Some("something else is wrong"));
-        }
-        if self.testbed.layout == NetworkLayout::Nat && nat::removes_the_relay(&fault, nodes) {
-            return Ok(Some("the units would lose each other for good"));
-        }
-        if fault.is_disk_fault() && is_held(&Fault::is_disk_fault) {
-            return Ok(Some("something is wrong with that disk already"));
-        }
-        // Bit rot scans all chunk directories, which can take a quarter of an hour on a stalled disk.
-        if matches!(fault, Fault::Rot(_)) && others().any(|span| span.fault.is_disk_fault()) {
-            return Ok(Some("something is wrong with a disk"));
-        }
-        let cluster = &mut self.testbed.cluster;
-        match fault {
+        let is_stopped = nodes.iter().any(|node| self.down.contains(node) || self.paused.contains(node));
+        Some(match fault {
+            _ if self.repair.is_under_way || active().any(|span| span.fault.must_run_alone()) => {
+                "one copy may have lost something"
+            }
+            _ if fault.must_run_alone() && (active().next().is_some() || !self.down.is_empty()) => {
+                "something else is wrong"
+            }
+            _ if self.testbed.layout == NetworkLayout::Nat && nat::removes_the_relay(&fault, nodes) => {
+                "the units would lose each other for good"
+            }
+            _ if fault.is_disk_fault() && is_under_fault(&Fault::is_disk_fault) => {
+                "something is wrong with that disk already"
+            }
+            // Bit rot scans all chunk directories, which can take a quarter of an hour on a stalled disk.
+            Fault::Rot(_) if active().any(|span| span.fault.is_disk_fault()) => "something is wrong with a disk",
             Fault::Kill(_)
             | Fault::KillAll
             | Fault::Pause(_)
@@ -279,8 +280,26 @@ impl<'a> Injector<'a> {
             | Fault::DiskError { call: DiskCall::Read, .. }
                 if is_stopped =>
             {
-                return Ok(Some("stopped already"));
+                "stopped already"
             }
+            Fault::DiskLow { .. }
+                if is_under_fault(&|other| matches!(other, Fault::DiskFull(_) | Fault::DiskLow { .. })) =>
+            {
+                "full already"
+            }
+            Fault::Clock { .. } | Fault::Clocks { .. } if is_under_fault(&Fault::is_clock_fault) => "moved already",
+            Fault::Thin { .. } if is_under_fault(&|other| matches!(other, Fault::Thin { .. })) => "thin already",
+            _ => return None,
+        })
+    }
+
+    /// Injects a fault, or returns the reason for skipping it.
+    async fn inject(&mut self, nth: usize, fault: Fault, nodes: &[usize]) -> anyhow::Result<Option<&'static str>> {
+        if let Some(reason) = self.reason_to_skip(fault, nodes) {
+            return Ok(Some(reason));
+        }
+        let cluster = &mut self.testbed.cluster;
+        match fault {
             Fault::Kill(_) => {
                 for at in nodes {
                     cluster.kill(*at).await?;
@@ -349,17 +368,11 @@ impl<'a> Injector<'a> {
                 }
             }
             Fault::DiskLow { left_mib, .. } => {
-                if is_held(&|fault| matches!(fault, Fault::DiskFull(_) | Fault::DiskLow { .. })) {
-                    return Ok(Some("full already"));
-                }
                 for at in nodes {
                     self.testbed.fill(*at, u64::from(left_mib) << 20)?;
                 }
             }
             Fault::Clock { offset_ms, .. } | Fault::Clocks { offset_ms, .. } => {
-                if is_held(&Fault::is_clock_fault) {
-                    return Ok(Some("moved already"));
-                }
                 for at in nodes {
                     self.testbed.set_clock(*at, offset_ms)?;
                 }
@@ -398,9 +411,6 @@ impl<'a> Injector<'a> {
                 }
             }
             Fault::Thin { kbit, .. } => {
-                if is_held(&|fault| matches!(fault, Fault::Thin { .. })) {
-                    return Ok(Some("thin already"));
-                }
                 for at in nodes {
                     self.testbed.virtual_network()?.limit_rate(*at, Some(kbit))?;
                 }
@@ -517,7 +527,7 @@ impl<'a> Injector<'a> {
     fn update_link_faults(&mut self) -> anyhow::Result<()> {
         let count = self.testbed.cluster.nodes().len();
         let mut cuts = LinkFaults::default();
-        for (nth, is_cut) in self.active.iter().filter(|(_, is_cut)| **is_cut) {
+        for (nth, is_cut) in &self.active {
             let Some(span) = self.spans.get(nth).filter(|_| *is_cut) else { continue };
             cuts.add(&span.fault, &span.nodes, count);
         }
@@ -530,10 +540,9 @@ impl<'a> Injector<'a> {
 
     /// Returns the position of the node that a fault targets, or 0 if no leader is found.
     pub(super) async fn resolve_target(&self, whom: FaultTarget) -> usize {
-        let FaultTarget::Leader = whom else {
-            let FaultTarget::Node(at) = whom else { return 0 };
+        if let FaultTarget::Node(at) = whom {
             return at;
-        };
+        }
         let Ok(client) = self.testbed.cluster.connect(&short_timeout_options()) else { return 0 };
         let requests = client.admin_nodes().iter().map(|node| tokio::time::timeout(STATUS_TIMEOUT, node.get_status()));
         let responses = futures_util::future::join_all(requests).await.into_iter().flatten().flatten();

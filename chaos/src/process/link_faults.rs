@@ -27,7 +27,7 @@ impl LinkFaults {
         }
     }
 
-    /// Adds the link faults that `fault` causes among `count` nodes. `met` lists the affected nodes. Most faults add nothing.
+    /// Adds the link faults that `fault` causes among `count` nodes. Most faults add nothing.
     pub(crate) fn add(&mut self, fault: &Fault, affected: &[usize], count: usize) {
         match *fault {
             Fault::Isolate(_) | Fault::Flap { .. } => affected.iter().for_each(|node| self.isolate(*node, count)),

@@ -67,7 +67,7 @@ pub(crate) async fn run(arguments: &RunArgs, seed: u64, workspace: &Workspace) -
     let capabilities = testbed::FaultCapabilities::detect(&arguments.faults, arguments.layout)?;
     let mut testbed = Testbed::create(workspace, &capabilities, seed).await?;
     let result = Box::pin(run_phases(arguments, seed, &capabilities, &mut testbed)).await;
-    // Save the nodes' logs: dropping the site deletes them, and nothing else explains the failure.
+    // Save the nodes' logs: dropping the testbed deletes them, and nothing else explains the failure.
     if result.is_err()
         && let Some(directory) = arguments.directory(seed)
         && let Err(error) = final_checks::log_tails(&testbed).and_then(|logs| report::write_logs(&directory, &logs))
@@ -129,7 +129,7 @@ async fn run_phases(
     let ended_ns = world.now_ns();
 
     let calls = recorder.calls();
-    checks::histories(&calls, &mut findings);
+    checks::check(&calls, &mut findings);
     checks::check_no_false_expiry(&calls, healed_ns, &mut findings);
     let booking_period = WorkloadClinic::booking_period(shape.day, ended_ns);
     let gathered = final_checks::ClientRecords {

@@ -248,7 +248,7 @@ impl Testbed {
         Ok(testbed)
     }
 
-    /// Addresses on the bridge, by node.
+    /// Returns each node's address in the virtual network.
     fn addresses(&self) -> Vec<Ipv4Addr> {
         let count = self.cluster.nodes().len();
         self.virtual_network

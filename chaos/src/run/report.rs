@@ -66,7 +66,7 @@ impl ProcessReport {
             verdict: if result.findings.count == 0 { SeedVerdict::Pass } else { SeedVerdict::Violation },
             failure: None,
             again: repeat_command(arguments, seed),
-            outcomes: outcomes(&result.timeline.calls),
+            outcomes: count_outcomes(&result.timeline.calls),
             faults: count_faults(spans),
             rows,
             left_out: spans.iter().filter(|span| span.left_out.is_some()).count() as u64,
@@ -154,7 +154,7 @@ pub(crate) fn count_faults(spans: &[FaultSpan]) -> BTreeMap<&'static str, u64> {
     counts
 }
 
-fn outcomes(calls: &[Call]) -> OutcomeCounts {
+fn count_outcomes(calls: &[Call]) -> OutcomeCounts {
     let mut counts = OutcomeCounts { calls: calls.len() as u64, ..OutcomeCounts::default() };
     for call in calls {
         match call.outcome {

@@ -49,7 +49,7 @@ pub(crate) struct SeedReport {
 }
 
 /// Runs all seeds.
-pub(crate) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
+pub(crate) async fn run_simulated_seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
     if let Some(other) = arguments.faults.iter().find(|kind| !SIMULATED_KINDS.contains(kind)) {
         let made: Vec<&str> = SIMULATED_KINDS.iter().map(|kind| kind.name()).collect();
         bail!("the simulated world does not make {}; it makes {}", other.name(), made.join(", "));

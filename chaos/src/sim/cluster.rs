@@ -53,7 +53,7 @@ const VOTERS_MAX: u64 = 5;
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 /// Returns the `[chunks]` settings. Intervals that are days in a clinic are seconds here, multiplied by `pace`.
-fn chunks(pace: u32) -> String {
+fn chunk_settings(pace: u32) -> String {
     let [compare, delete, orphan, scrub] = [10, 4, 10, 15].map(|seconds: u32| seconds * pace);
     format!(
         "reserve = \"0 B\"\nsimulated_media = true\ncompare_interval = \"{compare}s\"\ndelete_after = \"{delete}s\"\n\
@@ -212,11 +212,22 @@ impl RunningNode {
         self.state.checkpointed().map_or(0, |id| id.index)
     }
 
-    /// Returns the applied index, the digest of the rows, and the digest of all responses so far.
-    pub(crate) fn digests(&self) -> (u64, ([u8; 32], [u8; 32])) {
-        let meta = self.state.meta();
-        (meta.applied.map_or(0, |id| id.index), (meta.content, meta.chain))
+    pub(crate) fn applied_index(&self) -> u64 {
+        self.state.meta().applied.map_or(0, |id| id.index)
     }
+
+    pub(crate) fn digests(&self) -> AppliedDigests {
+        let meta = self.state.meta();
+        AppliedDigests { index: meta.applied.map_or(0, |id| id.index), rows: meta.content, responses: meta.chain }
+    }
+}
+
+/// The digests of a node's rows and of all its responses, at its applied index.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct AppliedDigests {
+    pub(crate) index: u64,
+    pub(crate) rows: [u8; 32],
+    pub(crate) responses: [u8; 32],
 }
 
 type AllRunning = Rc<RefCell<BTreeMap<u64, RunningNode>>>;
@@ -393,7 +404,7 @@ impl SimCluster {
         Ok(())
     }
 
-    /// The directory with the files of this machine's node.
+    /// The directory with the files of this server's node.
     pub(super) fn directory(&self, id: u64) -> PathBuf {
         self.options.directory.join(host(id))
     }
@@ -402,7 +413,7 @@ impl SimCluster {
         self.sites.borrow().get(&id).cloned().unwrap_or_else(|| format!("s{id}"))
     }
 
-    /// The host on which this machine's node runs.
+    /// The host on which this server's node runs.
     pub(super) fn host_id(&self, id: u64) -> u64 {
         let host_processes = self.host_processes.borrow();
         host_processes.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(host_id, _)| *host_id)
@@ -454,7 +465,7 @@ impl SimCluster {
             // With this length of a minute, seven days last ten seconds at pace 1.
             self.options.pace,
             clinic.slug(clinic.home_of(usize::try_from(id).unwrap_or(0))),
-            chunks(self.options.pace),
+            chunk_settings(self.options.pace),
             if self.options.lan { "lan" } else { "wan" },
             // Half of the seeds take frequent snapshots, so that even a briefly absent node receives one.
             if (self.options.seed / 2).is_multiple_of(2) { 400 } else { 100 },
@@ -560,7 +571,7 @@ impl SimCluster {
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(sockets::network());
         let hosts = || self.servers.keys();
         let at = |port| -> Vec<String> { hosts().map(|id| self.address(*id, port)).collect() };
-        let client = Cluster::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &options())?;
+        let client = Cluster::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &client_options())?;
         Ok(client.spread(usize::try_from(nth).unwrap_or(0)))
     }
 
@@ -646,7 +657,7 @@ impl SimCluster {
 }
 
 /// Simulated connections never retransmit lost data, so only keep-alive detects a connection that hangs.
-fn options() -> ConnectOptions {
+fn client_options() -> ConnectOptions {
     let mut options = ConnectOptions::default();
     options.channel.connect_timeout = Duration::from_secs(1);
     options.channel.keep_alive_interval = Duration::from_secs(1);

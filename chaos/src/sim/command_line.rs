@@ -73,7 +73,7 @@ fn parse_bug(name: &str) -> Result<Bug, String> {
 
 /// Runs the seed that the command line names. `replace` installs that seed's simulated clocks and entropy in this process, and
 /// returns a guard that keeps them installed.
-pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
+pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
     let arguments = Arguments::parse();
     #[cfg(feature = "planted")]
     arguments.bug.into_iter().for_each(plantao_node_rules::base::planted::choose);

@@ -88,8 +88,8 @@ impl EngineDisk {
         *self.directories() = engines.collect();
     }
 
-    /// Calls `look` with every stored key and value.
-    pub(crate) fn contents(&self, mut visit: impl FnMut(&[u8])) {
+    /// Calls `visit` with every stored key and value.
+    pub(crate) fn for_each_key_and_value(&self, mut visit: impl FnMut(&[u8])) {
         for shared in self.directories().values() {
             lock(shared).rows.iter().for_each(|(key, value)| {
                 visit(key);

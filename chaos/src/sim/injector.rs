@@ -192,7 +192,7 @@ impl Injector {
     /// Whether every node runs, has its intended role and is caught up, and the operator has no work left.
     fn is_recovered(&self) -> bool {
         let running = self.cluster.running.borrow();
-        let applied: Vec<u64> = running.values().map(|node| node.digests().0).collect();
+        let applied: Vec<u64> = running.values().map(super::cluster::RunningNode::applied_index).collect();
         let (least, most) = (applied.iter().min(), applied.iter().max());
         let is_close = least.zip(most).is_some_and(|(least, most)| most - least <= BEHIND_MAX);
         let is_all = applied.len() == self.cluster.servers.len();
@@ -202,8 +202,8 @@ impl Injector {
         is_quiet && is_all && is_close && take_part() && self.cluster.is_fully_formed()
     }
 
-    /// A fault that must run alone waits until the cluster is healthy, and other faults wait until the cluster has recovered from
-    /// it.
+    /// Whether a fault may begin now. A fault that must run alone waits until the cluster is healthy, and other faults wait until
+    /// the cluster has recovered from it.
     fn may_begin(&self, fault: &Fault, now: Duration) -> bool {
         let is_free = !self.is_recovering && !self.active.iter().any(|other| other.fault.must_run_alone());
         let is_familiar = || self.cluster.leader_since().is_some_and(|since| since + LEADER_UPTIME_MIN <= now);

@@ -1,6 +1,6 @@
 //! Invariants on the nodes' internal state, checked after every tick. A history shows that data was lost; these checks show when.
 
-use super::cluster::SimCluster;
+use super::cluster::{AppliedDigests, SimCluster};
 use super::log::LogDiskState;
 use crate::checks::Findings;
 use crate::checks::plaintext::Needle;
@@ -38,7 +38,7 @@ pub(crate) struct Invariants {
     /// For each disk, the index up to which it durably holds the committed entries. The disk must never lose them.
     durable_up_to: BTreeMap<u64, u64>,
     /// The digests of the rows and of the responses at each index.
-    digests: BTreeMap<u64, ([u8; 32], [u8; 32])>,
+    digests: BTreeMap<u64, AppliedDigests>,
     last: BTreeMap<u64, RaftStatus>,
     /// The index of each node's checkpoint and the number of its engine's syncs, at the last tick.
     checkpoints: BTreeMap<u64, (u64, u64)>,
@@ -103,10 +103,11 @@ impl Invariants {
                 cluster.servers[&id].engine.syncs(),
                 findings,
             );
-            let (index, digests) = running[&id].digests();
+            let digests = running[&id].digests();
+            let index = digests.index;
             let agreed = *self.digests.entry(index).or_insert(digests);
             self.require(agreed == digests, "digest", findings, || {
-                let what = if agreed.0 == digests.0 { "answers" } else { "rows" };
+                let what = if agreed.rows == digests.rows { "answers" } else { "rows" };
                 format!("n{id} has other {what} at {index}")
             });
             self.require(!running[&id].reports_divergence(), "accused", findings, || {

@@ -14,7 +14,7 @@ const BURST_BYTES: usize = 4 * SEGMENT_BYTES;
 /// The router's queue length. Senders wait while the queue is longer.
 const QUEUE: Duration = Duration::from_millis(50);
 
-/// Clones share the same link.
+/// A host's link to the network. Clones share the same link.
 #[derive(Clone, Default)]
 pub(crate) struct Uplink(Arc<Mutex<UplinkState>>);
 
@@ -31,7 +31,7 @@ impl Uplink {
         self.state().bits_per_second = Some(bits_per_second);
     }
 
-    /// Includes IP and TCP headers, but not bare acknowledgements.
+    /// Returns the bytes sent so far, with IP and TCP headers but without bare acknowledgements.
     pub(crate) fn sent_bytes(&self) -> u64 {
         self.state().sent_bytes
     }

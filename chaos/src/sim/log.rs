@@ -96,7 +96,7 @@ impl LogDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Calls `look` with the payload of every entry in the log.
+    /// Calls `visit` with the payload of every entry in the log.
     pub(crate) fn contents(&self, mut visit: impl FnMut(&[u8])) {
         self.lock().visible.entries.values().for_each(|entry| visit(&entry.payload));
     }

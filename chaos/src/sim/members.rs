@@ -11,7 +11,7 @@ use super::run::SimulatedWorld;
 use crate::checks::Findings;
 use crate::faults::bit_rot;
 use crate::workload::history::Recorder;
-use crate::workload::{ImageClient, ImageLedger, ReadResult, WorkloadClinic, look_at};
+use crate::workload::{ImageClient, ImageLedger, ReadResult, WorkloadClinic, look};
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
 use plantao_client::{AdminNode, Error};
@@ -299,7 +299,7 @@ impl Scenario {
             let (programs, mut unread) = (cluster.client(Kind::Integration, 0)?, Vec::new());
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
-                let result = look_at(&programs, image, &bytes, 0..bytes.len()).await;
+                let result = look(&programs, image, &bytes, 0..bytes.len()).await;
                 unread.extend((result != ReadResult::Intact).then(|| format!("image {image} is {result:?}")));
             }
             anyhow::Ok(unread)

@@ -5,7 +5,7 @@
 //!  programs ── client, mutual TLS ──► [ node: api, requests, sealing, consensus, state ] ── mutual TLS ──► other nodes
 //!                                          │ log: log.rs        │ rows: engine.rs      sockets: sockets.rs
 //!                                          └ flushed later, lost at a power cut ┘   files of chunks and outbox: chunks.rs
-//!  each tick: injector.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
+//!  each tick: injector.rs begins and ends faults, invariants.rs checks every node, trace.rs hashes the status
 //! ```
 //! docs/testing.md lists which parts of the product run in the simulation.
 

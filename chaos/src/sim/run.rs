@@ -191,12 +191,12 @@ pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
         findings: Findings::default(),
         cluster,
     };
-    run.spawn_clients(plan.options.seed);
+    run.spawn_clients();
     let planned = schedule(plan.options.seed, plan.profile, &plan.kinds, nodes_of(&plan.options), plan.faults);
     let mut faults = Injector::new(&run.cluster, planned, run.operator_queue.clone(), run.recorder.clone());
     let failure = run.drive(plan, &mut faults).err().map(|error| format!("{error:#}"));
     let calls = run.recorder.calls();
-    checks::histories(run.settled.take().as_ref().unwrap_or(&calls), &mut run.findings);
+    checks::check(run.settled.take().as_ref().unwrap_or(&calls), &mut run.findings);
     if run.healed_ns > 0 {
         checks::check_no_false_expiry(&calls, run.healed_ns, &mut run.findings);
     }
@@ -265,7 +265,7 @@ fn merge_findings(findings: &mut Findings, end: Findings) {
     findings.provisional += end.provisional;
 }
 
-async fn until(flag: &Cell<bool>) {
+async fn wait_for_flag(flag: &Cell<bool>) {
     while !flag.get() {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -276,30 +276,45 @@ fn nodes_of(options: &SimOptions) -> usize {
 }
 
 impl SimRun {
-    /// Registers the hosts of the clients, and the host that prepares the clinic, plays the operator and runs the final checks.
-    fn spawn_clients(&mut self, seed: u64) {
-        let pace = self.cluster.options.pace;
-        let shape = WorkloadShape::of(5).slower(pace);
-        let clinic = Arc::new(WorkloadClinic::of(seed));
-        let inside = SimulatedWorld(self.cluster.clone());
+    /// Registers the hosts of all clients. Their order is part of what a seed determines.
+    fn spawn_clients(&mut self) {
+        let shape = WorkloadShape::of(5).slower(self.cluster.options.pace);
+        let clinic = Arc::new(WorkloadClinic::of(self.cluster.options.seed));
+        let watcher = WatchedChanges::default();
+        let is_over = Rc::new(Cell::new(false));
+        let ended = Rc::new(Cell::new(0));
+        self.spawn_operator(&shape, Arc::clone(&clinic), watcher.clone(), Rc::clone(&is_over), Rc::clone(&ended));
+        self.spawn_watcher(watcher, is_over);
+        self.spawn_workload_clients(&shape, &clinic, &ended);
+        self.spawn_image_clients(&clinic, &ended);
+        self.spawn_clerks(shape, clinic, ended);
+    }
+
+    /// Registers the host that prepares the clinic and plays the operator. Once `ended` has counted all clients, this host runs
+    /// the final checks and sets `is_over`.
+    fn spawn_operator(
+        &mut self,
+        shape: &WorkloadShape,
+        clinic: Arc<WorkloadClinic>,
+        watcher: WatchedChanges,
+        is_over: Rc<Cell<bool>>,
+        ended: Rc<Cell<u32>>,
+    ) {
+        let world = SimulatedWorld(self.cluster.clone());
         let (ready, stop, operator_queue, recorder) =
             (Rc::clone(&self.ready), Arc::clone(&self.stop), self.operator_queue.clone(), self.recorder.clone());
-        let (world, operator_clinic) = (inside.clone(), Arc::clone(&clinic));
-        let (watcher, is_over) = (WatchedChanges::default(), Rc::new(Cell::new(false)));
-        let (seen, over) = (watcher.clone(), Rc::clone(&is_over));
-        let (ended, end, day) = (Rc::new(Cell::new(0)), Rc::clone(&self.end), shape.day);
-        let (programs, all_ended, life) =
-            (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_lifetime);
-        let settled = Rc::clone(&self.settled);
-        let (image_ledger, holders) = (self.image_ledger.clone(), nodes_of(&self.cluster.options));
+        let (end, settled, image_ledger) = (Rc::clone(&self.end), Rc::clone(&self.settled), self.image_ledger.clone());
         let (keys, is_healed) = (self.keys.clone(), Rc::clone(&self.is_healed));
+        let WorkloadShape { day, write_lifetime, .. } = *shape;
+        // The clerks count as one client.
+        let client_hosts = shape.programs + photographers(&self.cluster.options) + 1;
         self.sim.client("desk", async move {
             while !world.0.is_fully_formed() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
-            Box::pin(operator_clinic.prepare(&world, &recorder)).await?;
-            Box::pin(ImageClient::prepare(&world, &operator_clinic)).await?;
-            let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.0, operator_clinic.units()[0], keys)).await?;
+            Box::pin(clinic.prepare(&world, &recorder)).await?;
+            Box::pin(ImageClient::prepare(&world, &clinic)).await?;
+            let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.0, clinic.units()[0], keys)).await?;
             ready.set(true);
             let operator = world.0.client(Kind::Operator, 0)?;
             let tasks = async {
@@ -309,14 +324,14 @@ impl SimRun {
                 }
             };
             // No rotation or erasure begins after the last fault, so that their waiting periods end during the healing phase.
-            let work = select(Box::pin(privacy.work(&operator_queue, &end)), Box::pin(until(&is_healed)));
+            let work = select(Box::pin(privacy.work(&operator_queue, &end)), Box::pin(wait_for_flag(&is_healed)));
             tokio::join!(tasks, async { drop(work.await) });
-            while all_ended.get() < programs {
+            while ended.get() < client_hosts {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
             if recorder.calls().iter().any(|call| call.outcome == Outcome::Unknown) {
                 // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
-                tokio::time::sleep(life + Duration::from_secs(1)).await;
+                tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
             }
             let (auditor, programs) = (world.0.client(Kind::Auditor, 0)?, world.0.client(Kind::Integration, 0)?);
             let (breaks, mut found) = (world.0.breaks.borrow().clone(), Findings::default());
@@ -330,17 +345,16 @@ impl SimRun {
             let names = (1..).map(super::cluster::host);
             let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
             let booking_period = WorkloadClinic::booking_period(day, world.now_ns());
-            let (clinic, calls) = (&*operator_clinic, &calls[..]);
-            let (watcher, faked_syncs) = (seen, world.0.faked_syncs.borrow().clone());
+            let faked_syncs = world.0.faked_syncs.borrow().clone();
             let at_end = FinalCheck {
                 auditor,
                 client: programs,
                 nodes,
-                clinic,
-                calls,
-                seed,
+                clinic: &clinic,
+                calls: &calls,
+                seed: world.0.options.seed,
                 image_ledger,
-                holder_count: holders,
+                holder_count: nodes_of(&world.0.options),
                 watcher,
                 booking_period,
                 faked_syncs,
@@ -352,35 +366,48 @@ impl SimRun {
                 .map_err(|error| format!("{error:#}"))?;
             settled.replace(Some(compared));
             merge_findings(&mut end.borrow_mut(), found);
-            over.set(true);
+            is_over.set(true);
             Ok(())
         });
-        let (world, ready) = (inside.clone(), Rc::clone(&self.ready));
+    }
+
+    /// Registers the client that watches all changes until `is_over` is set.
+    fn spawn_watcher(&mut self, watcher: WatchedChanges, is_over: Rc<Cell<bool>>) {
+        let (world, ready) = (SimulatedWorld(self.cluster.clone()), Rc::clone(&self.ready));
         self.sim.client("screen", async move {
-            until(&ready).await;
+            wait_for_flag(&ready).await;
             let cluster = world.0.client(Kind::Integration, 1)?;
             tokio::select! {
                 () = watcher.follow(&cluster) => {}
-                () = until(&is_over) => {}
+                () = wait_for_flag(&is_over) => {}
             }
             Ok(())
         });
+    }
+
+    fn spawn_workload_clients(&mut self, shape: &WorkloadShape, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
+        let seed = self.cluster.options.seed;
         for number in 1..=shape.programs {
             let (world, shape, clinic, recorder) =
-                (inside.clone(), shape.clone(), Arc::clone(&clinic), self.recorder.clone());
-            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
+                (SimulatedWorld(self.cluster.clone()), shape.clone(), Arc::clone(clinic), self.recorder.clone());
+            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(ended));
             self.sim.client(format!("p{number}"), async move {
-                until(&ready).await;
+                wait_for_flag(&ready).await;
                 Box::pin(WorkloadClient::new(&world, number, seed, &shape, &clinic, &recorder).run(stop)).await;
                 ended.set(ended.get() + 1);
                 Ok(())
             });
         }
+    }
+
+    fn spawn_image_clients(&mut self, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
+        let SimOptions { seed, pace, .. } = self.cluster.options;
         for number in 1..=photographers(&self.cluster.options) {
-            let (world, clinic, image_ledger) = (inside.clone(), Arc::clone(&clinic), self.image_ledger.clone());
-            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
+            let (world, clinic, image_ledger) =
+                (SimulatedWorld(self.cluster.clone()), Arc::clone(clinic), self.image_ledger.clone());
+            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(ended));
             self.sim.client(format!("f{number}"), async move {
-                until(&ready).await;
+                wait_for_flag(&ready).await;
                 let mut photographer = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
                 if world.0.options.all_careless {
                     photographer = photographer.careless();
@@ -390,7 +417,6 @@ impl SimRun {
                 Ok(())
             });
         }
-        self.spawn_clerks(shape, clinic, ended);
     }
 
     /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
@@ -400,7 +426,7 @@ impl SimRun {
             (SimulatedWorld(self.cluster.clone()), self.recorder.clone(), self.image_ledger.clone());
         let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));
         self.sim.client("clerks", async move {
-            until(&ready).await;
+            wait_for_flag(&ready).await;
             let mut clerks = Vec::new();
             for node in 1..=CLERKS {
                 let program = WorkloadClient::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
@@ -498,7 +524,7 @@ impl SimRun {
     /// Whether every node has applied the entry at `index`.
     fn all_have_applied(&self, index: u64) -> bool {
         let running = self.cluster.running.borrow();
-        running.len() == nodes_of(&self.cluster.options) && running.values().all(|node| node.digests().0 >= index)
+        running.len() == nodes_of(&self.cluster.options) && running.values().all(|node| node.applied_index() >= index)
     }
 
     /// Checks that every node finds and replaces its corrupt chunks in time.
@@ -540,7 +566,7 @@ impl SimRun {
                 *found += u64::from(needle.is_in(block));
             };
             server.log.contents(|payload| check(&mut in_log, payload));
-            server.engine.contents(|row| check(&mut in_rows, row));
+            server.engine.for_each_key_and_value(|row| check(&mut in_rows, row));
             self.findings.require(in_log + in_rows == 0, "plaintext", || {
                 format!("n{id}: in {in_log} entries of the log and {in_rows} rows")
             });
@@ -574,7 +600,7 @@ impl SimRun {
                 return Ok(());
             }
             if self.sim.elapsed() > since + CONVERGENCE_TIME_MAX {
-                let at: Vec<u64> = digests.iter().map(|(index, _)| *index).collect();
+                let at: Vec<u64> = digests.iter().map(|digests| digests.index).collect();
                 self.findings
                     .add("copies", format!("{CONVERGENCE_TIME_MAX:?} after the last write the nodes are at {at:?}"));
                 return Ok(());

@@ -86,7 +86,7 @@ impl SimCluster {
     /// The names of all chunks that images need, according to the node with the highest applied index.
     fn chunks_of_images(&self) -> BTreeSet<String> {
         let running = self.running.borrow();
-        let Some(node) = running.values().max_by_key(|node| node.digests().0) else { return BTreeSet::new() };
+        let Some(node) = running.values().max_by_key(|node| node.applied_index()) else { return BTreeSet::new() };
         let images = rows::images(node.view(), None, usize::MAX).unwrap_or_default();
         let chunks = images.into_iter().flat_map(|(_, row)| chunks_of(node.view(), &row));
         chunks.map(|chunk| chunk.to_string()).collect()

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 /// A clerk's client number is this plus the number of its node.
 const NUMBERS_FROM: u32 = 1_000;
-/// Longer than a node needs to notice a cut, and shorter than most cuts.
+/// A write's lifetime is longer than a node needs to notice a cut, and shorter than most cuts.
 const WRITE_LIFETIME_MS: i64 = 2_500;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(700);
 /// Ordinary responses test little that other clients do not cover, so a clerk takes a long pause after each.

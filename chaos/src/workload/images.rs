@@ -154,7 +154,7 @@ impl ImageLedger {
 }
 
 /// Generates the bytes of the content with this number.
-fn content(seed: u64, number: u64) -> Bytes {
+fn generate_content(seed: u64, number: u64) -> Bytes {
     let mut rng = SeededRng::new(seed, STREAM + 1 + number);
     let nth = usize::try_from(number).unwrap_or(0) % LENGTHS.len();
     let length = if number < CARELESS_CONTENTS { LENGTHS[nth] } else { CARELESS_LENGTH };
@@ -173,7 +173,7 @@ fn content(seed: u64, number: u64) -> Bytes {
 impl StoredImage {
     /// The bytes that were uploaded for this image.
     pub(crate) fn bytes(&self, seed: u64) -> Bytes {
-        content(seed, self.content)
+        generate_content(seed, self.content)
     }
 }
 
@@ -380,7 +380,7 @@ impl<W: World> ImageClient<W> {
         let new = new_image(image_id, unit_id, (patient_id, consent_id));
         let stored = StoredImage { content: number, acknowledged_ns: None };
         self.image_ledger.with(|state| state.stored.insert(new.image_id, stored));
-        let bytes = content(self.seed, number);
+        let bytes = generate_content(self.seed, number);
         let is_interrupted = self.is_careless && repeated.is_some() && resumed.is_none();
         loop {
             let [least, most] = if is_hasty || is_interrupted { UNFINISHED_UPLOAD_TIMEOUT } else { PATIENCE };
@@ -415,7 +415,7 @@ impl<W: World> ImageClient<W> {
         let (image, started_ns) = (new.image_id, self.world.now_ns());
         self.image_ledger
             .with(|state| state.stored.insert(image, StoredImage { content: number, acknowledged_ns: None }));
-        let putting = self.put(&new, number, content(self.seed, number), CLERKS_PATIENCE);
+        let putting = self.put(&new, number, generate_content(self.seed, number), CLERKS_PATIENCE);
         match tokio::time::timeout(CLERKS_PATIENCE, Box::pin(putting)).await {
             Ok(Ok(response)) if response.image.as_ref().is_some_and(|image| image.provisional) => {
                 let file = OutboxFile { image, client, started_ns, answered_ns: self.world.now_ns() };
@@ -465,14 +465,14 @@ mod tests {
     #[test]
     fn contents_are_distinct_and_reproducible() {
         for number in 0..CONTENTS {
-            let bytes = content(7, number);
+            let bytes = generate_content(7, number);
             assert_eq!(bytes.len(), LENGTHS[number as usize % LENGTHS.len()]);
-            assert_eq!(bytes, content(7, number));
+            assert_eq!(bytes, generate_content(7, number));
             assert!(bytes.starts_with(HEAD));
-            assert_ne!(bytes, content(8, number));
-            assert!((0..number).all(|other| content(7, other) != bytes));
+            assert_ne!(bytes, generate_content(8, number));
+            assert!((0..number).all(|other| generate_content(7, other) != bytes));
         }
-        let careless = content(7, CARELESS_CONTENTS + 3);
-        assert!(careless.len() == CARELESS_LENGTH && careless != content(7, CARELESS_CONTENTS));
+        let careless = generate_content(7, CARELESS_CONTENTS + 3);
+        assert!(careless.len() == CARELESS_LENGTH && careless != generate_content(7, CARELESS_CONTENTS));
     }
 }

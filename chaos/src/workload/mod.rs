@@ -15,7 +15,7 @@ mod requests;
 
 pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
 pub(crate) use clinic::{AGENDA_START_MS, WorkloadClinic, day_of};
-pub(crate) use images::{ImageClient, ImageLedger, ImageRead, OutboxFile, ReadResult, look as look_at};
+pub(crate) use images::{ImageClient, ImageLedger, ImageRead, OutboxFile, ReadResult, look};
 pub(crate) use requests::{agenda_of, document_number, record_of, write};
 
 use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, PendingCall, Recorder, WriteDeadline};
@@ -38,7 +38,7 @@ const LATE_MS: i64 = 1_000;
 
 /// One client in this many knows only one node and never retries, so it sees exactly that node's first response.
 const SINGLE_NODE_EVERY: u32 = 3;
-/// Longer than any call.
+/// A retry pause that is longer than any call, which turns retries off.
 const NEVER: Duration = Duration::from_secs(3_600);
 
 /// The environment of the clients: real or simulated. Both use tokio for sleeps and timeouts.
@@ -71,9 +71,9 @@ pub(crate) struct WorkloadShape {
 }
 
 impl WorkloadShape {
-    /// Up to eight clients make a few hundred calls per second on a healthy cluster, and about a hundred per object: enough to
-    /// collide, and few enough for the linearizability search. More clients pause less and change objects sooner, to provoke
-    /// races within a node.
+    /// Sizes the workload for this many clients. Up to eight make a few hundred calls per second on a healthy cluster, and about
+    /// a hundred per object: enough to collide, and few enough for the linearizability search. More clients pause less and change
+    /// objects sooner, to provoke races within a node.
     pub(crate) fn of(programs: u32) -> Self {
         let is_few = programs <= 8;
         let millis = |few, many| Duration::from_millis(if is_few { few } else { many });
@@ -284,7 +284,7 @@ impl<W: World> WorkloadClient<W> {
             self.end(begun, &operation, outcome);
             return true;
         }
-        let (header, deadline) = self.header();
+        let (header, deadline) = self.draw_header();
         let sent = Some((&header, deadline));
         let Some(begun) = self.begin(&operation, sent, false) else { return false };
         let outcome = self.write(&operation, &header, deadline).await;
@@ -315,7 +315,7 @@ impl<W: World> WorkloadClient<W> {
         true
     }
 
-    fn header(&mut self) -> (v1::RequestHeader, WriteDeadline) {
+    fn draw_header(&mut self) -> (v1::RequestHeader, WriteDeadline) {
         let [least, most] = self.shape.short_lifetime;
         let deadline = if self.rng.percent(15) { self.rng.between(least, most) } else { self.shape.write_lifetime };
         let for_ms = i64::try_from(deadline.as_millis()).unwrap_or(0);

@@ -41,7 +41,7 @@ pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1:
     }
 }
 
-/// Returns `None` if the operation is a read.
+/// Calls the operation's RPC. Returns `None` if the operation is a read.
 async fn send(
     cluster: &Cluster,
     operation: &Operation,

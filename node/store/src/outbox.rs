@@ -85,7 +85,7 @@ pub struct OutboxFiles {
 }
 
 impl OutboxFiles {
-    /// Does no I/O. The first write creates the directory.
+    /// Names the directories without doing I/O. The first write creates the outbox directory.
     pub fn new(directory: PathBuf, mirror: Option<PathBuf>, observer: Option<Arc<dyn FileObserver>>) -> Self {
         Self {
             directory,
@@ -116,7 +116,7 @@ impl OutboxFiles {
             self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
         for name in mirrored.difference(&own.clone()) {
-            if let Some(bytes) = self.track_mirror_result(read(mirror, &name.to_string())) {
+            if let Some(bytes) = self.track_mirror_result(read_outbox_file(mirror, &name.to_string())) {
                 fs::create_dir_durably(&self.directory)?;
                 self.write_in(&self.directory, &name.to_string(), &bytes)?;
                 own.insert(*name);
@@ -135,7 +135,7 @@ impl OutboxFiles {
             for name in own.difference(&mirrored).map(OutboxFileName::to_string) {
                 // Skip an unreadable file. Either its request was delivered meanwhile, or reading the request will report the
                 // damage.
-                let Ok(bytes) = read(&self.directory, &name) else { continue };
+                let Ok(bytes) = read_outbox_file(&self.directory, &name) else { continue };
                 self.write_in(mirror, MIRROR_COPY_TEMPORARY, &bytes)?;
                 fs::rename_durably(&mirror.join(MIRROR_COPY_TEMPORARY), &mirror.join(name))?;
             }
@@ -160,7 +160,7 @@ impl OutboxFiles {
     pub fn read<T>(&self, name: OutboxFileName, open: impl Fn(Vec<u8>) -> Option<T>) -> Result<Option<T>, FsError> {
         let mut transient_error = None;
         for directory in self.directories() {
-            match read(directory, &name.to_string()).map(&open) {
+            match read_outbox_file(directory, &name.to_string()).map(&open) {
                 Ok(Some(decoded)) => return Ok(Some(decoded)),
                 Err(error) if !is_permanent(&error) => transient_error = Some(error),
                 Ok(None) | Err(_) => {}
@@ -200,7 +200,8 @@ impl OutboxFiles {
 
     /// Returns the last saved position, or 0 if none was saved.
     pub fn position(&self) -> u32 {
-        let saved = |directory| std::str::from_utf8(&read(directory, POSITION).ok()?).ok()?.trim().parse().ok();
+        let saved =
+            |directory| std::str::from_utf8(&read_outbox_file(directory, POSITION).ok()?).ok()?.trim().parse().ok();
         self.directories().filter_map(saved).max().unwrap_or(0)
     }
 
@@ -265,7 +266,7 @@ impl OutboxFiles {
     }
 }
 
-fn read(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
+fn read_outbox_file(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
     fs::read_bounded(&directory.join(name), FILE_BYTES_MAX)
 }
 

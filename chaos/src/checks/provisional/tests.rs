@@ -1,4 +1,4 @@
-//! Tests the checks against synthetic deliveries, both valid and invalid. Each test starts from the log of the oracle's tests,
+//! Tests the checks against synthetic deliveries, both valid and invalid. Each test starts from the log of the replay's tests,
 //! which leaves a record at version 2.
 
 use super::*;
@@ -49,7 +49,7 @@ impl Scenario {
         let replay = Replay::of(&settled, &self.audit_trail, &mut findings);
         replay.check_writes(&settled, &mut findings);
         check(&self.calls, &settled, &replay, &self.breaks, &mut findings);
-        crate::checks::histories(&settled, &mut findings);
+        crate::checks::check(&settled, &mut findings);
         assert_eq!(findings.undecided, [""; 0]);
         findings.violations.iter().map(|violation| violation.check).collect()
     }

@@ -60,7 +60,7 @@ impl Degradation {
         matches!(self, Self::FlappingLine | Self::Restarts)
     }
 
-    /// Returns the positions in [`NODES`] that this ailment can affect.
+    /// Returns the positions in [`NODES`] that this degradation can affect.
     const fn places(self) -> Range<usize> {
         match self {
             Self::LongLines => 0..1,
@@ -71,7 +71,7 @@ impl Degradation {
     }
 }
 
-/// An ailment on one node, written as `hanging-disk:centro` or `long-lines`.
+/// A degradation of one node, written as `hanging-disk:centro` or `long-lines`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Fault {
     pub(super) degradation: Degradation,

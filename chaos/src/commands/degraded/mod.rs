@@ -71,7 +71,7 @@ impl DegradedArgs {
         settings.into_iter().flatten().map(|setting| format!("PLANTAO_{setting}")).collect()
     }
 
-    fn trials(&self) -> Vec<Vec<Fault>> {
+    fn faults_per_trial(&self) -> Vec<Vec<Fault>> {
         match self.pairs {
             Some(count) => (0..count).map(|nth| faults::pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
             None if self.faults.is_empty() => faults::all().into_iter().map(|fault| vec![fault]).collect(),
@@ -89,7 +89,7 @@ async fn measure(arguments: &DegradedArgs, workspace: &Workspace) -> anyhow::Res
     print_line("centro leads at first. For each unit: its longest wait for a confirmed booking.");
     print_line(&format!("{:<52} {:>8} {:>8}  {:<6} statements", "faults", "centro", "jardins", "spares"));
     let mut trials = Vec::new();
-    for (nth, faults) in arguments.trials().into_iter().enumerate() {
+    for (nth, faults) in arguments.faults_per_trial().into_iter().enumerate() {
         let mut deployment =
             Deployment::open(&workspace.subdirectory(&nth.to_string()), &arguments.settings(&faults)).await?;
         let verdict = trial::run_trial(&mut deployment, &faults).await?;

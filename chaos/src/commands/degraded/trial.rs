@@ -105,7 +105,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Fault]) -> 
     })
 }
 
-/// Starts two bookings per second, and returns the longest time without a confirmation since `struck`.
+/// Starts two bookings per second, and returns the longest time without a confirmation since `injected_at`.
 async fn longest_wait(deployment: &Deployment, unit: usize, injected_at: Instant) -> Option<Duration> {
     let (mut bookings, mut ticks) = (FuturesUnordered::new(), tokio::time::interval(STEP));
     let (mut last, mut longest) = (injected_at, Duration::ZERO);

@@ -50,7 +50,7 @@ type Run = (u64, FaultScenario);
 
 impl MutantsArgs {
     /// The seeds for one bug, in the order in which they run.
-    fn seeds(&self, detection: BugDetection) -> impl Iterator<Item = u64> + use<> {
+    fn seeds_for_bug(&self, detection: BugDetection) -> impl Iterator<Item = u64> + use<> {
         let others = (self.seed..).filter(move |seed| *seed != detection.seed);
         [detection.seed].into_iter().chain(others).take(usize::try_from(self.seeds).unwrap_or(usize::MAX))
     }
@@ -97,7 +97,7 @@ struct BugResult {
 }
 
 #[derive(Serialize)]
-struct Table {
+struct MutantsReport {
     schema_version: u32,
     controls: usize,
     caught: usize,
@@ -124,7 +124,7 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
     for (nth, bug) in bugs.iter().copied().enumerate() {
         let detection = BugDetection::of(bug);
         let commands = arguments
-            .seeds(detection)
+            .seeds_for_bug(detection)
             .map(|seed| (seed, sim_arguments(arguments, (seed, detection.scenario), Some(bug))))
             .collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
@@ -148,7 +148,7 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
     let survived: Vec<&str> =
         bugs.iter().filter(|bug_result| bug_result.seed.is_none()).map(|bug_result| bug_result.bug).collect();
     let caught = bugs.len() - survived.len();
-    let table = Table { schema_version: 1, controls, caught, survived, bugs };
+    let table = MutantsReport { schema_version: 1, controls, caught, survived, bugs };
     arguments.common.write(&table)?;
     match arguments.output {
         Output::Json => print_line(&serde_json::to_string_pretty(&table)?),
@@ -254,7 +254,7 @@ impl BugResult {
     }
 }
 
-impl Table {
+impl MutantsReport {
     /// Prints the results as a Markdown table.
     fn print(&self) {
         print_line("| bug | where | what goes wrong | caught by | seed | after |");

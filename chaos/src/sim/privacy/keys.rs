@@ -48,7 +48,7 @@ impl KeyCheck {
     /// Checks the node with the highest applied index. The digest check ensures that the other nodes have the same rows.
     pub(crate) fn check(&self, cluster: &SimCluster, findings: &mut Findings) -> Result<(), ViewFault> {
         let running = cluster.running.borrow();
-        let newest = running.values().max_by_key(|node| node.digests().0);
+        let newest = running.values().max_by_key(|node| node.applied_index());
         newest.map_or(Ok(()), |node| self.0.borrow_mut().check(node.view(), findings))
     }
 }

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 const PASSWORD: &str = "cavalo azul na ponte";
 const AUTHENTICATOR: &[u8] = b"12345678901234567890";
-/// Used first, because the authenticator gives only one code per [`CODE_EVERY`], and a node with a wrong clock rejects that code.
+/// Logins use recovery codes first, because the authenticator gives only one code per [`CODE_EVERY`], and a node with a wrong
+/// clock rejects that code.
 const RECOVERY_CODES: usize = 16;
 const CODE_EVERY: Duration = Duration::from_secs(30);
 /// The error code for a session that has ended.

@@ -19,7 +19,7 @@ pub use plantao_node_types::limits::IMAGE_BYTES_MAX;
 /// Bytes of each chunk but the last.
 pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 
-/// What the client declares before it uploads an image.
+/// The length, type and digest that a client declares before it uploads an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct DeclaredImage {
     /// Length of the whole image.

@@ -37,7 +37,7 @@
 //!   a copy under the same lock, and its rename replaces any bad file.
 //! - e: under the lock, the second operation finds no file. An open file stays readable after its name is gone.
 //! - f: `remove` runs its re-check under the lock, and a put records under the same lock that it is about to issue a receipt. If
-//!   the put comes first, the re-check sees a recent put ([`RemovalFacts::quiet_for`]) and refuses. If the removal comes first, the
+//!   the put comes first, the re-check sees a recent put ([`RemovalFacts::time_since_receipt`]) and refuses. If the removal comes first, the
 //!   put finds nothing and writes the chunk again. A receipt from before a restart counts as issued at the start.
 //! - g: the reader either has the file open and gets its bytes, or finds no file. Nothing needed the chunk any more (m).
 //! - h: removals hold the lock, and the second one reports that there was no copy.
@@ -53,7 +53,7 @@
 //! - n: apply orders the two. A receipt after the tombstone cancels it; an earlier receipt (smaller epoch) does not count.
 //! - o: the later epoch wins; apply decides.
 //!
-//! Recreating a lost directory ([`ChunkDirectory::renew`]) waits for puts in progress and assigns a new incarnation, so that no
+//! Recreating a lost directory ([`ChunkDirectory::reopen`]) waits for puts in progress and assigns a new incarnation, so that no
 //! receipt of the old directory counts for the new one.
 
 pub mod bandwidth;

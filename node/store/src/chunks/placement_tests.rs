@@ -38,7 +38,7 @@ fn set_of(places: &[NodeId]) -> BTreeSet<NodeId> {
     places.iter().copied().collect()
 }
 
-/// A brute-force model that tries every set of the right size. [`place`] must agree with it.
+/// A brute-force model that tries every set of the right size. [`place_copies`] must agree with it.
 fn best_by_trying_all(
     key: &[u8],
     candidates: &[PlacementCandidate],

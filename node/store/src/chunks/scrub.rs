@@ -110,7 +110,7 @@ impl Scrubber {
         }
     }
 
-    /// Scrubs until `stopping` is cancelled. Sends each bad copy to `found`, so that the node logs it and repairs it early. If
+    /// Scrubs until `stopping` is cancelled. Sends each bad copy to `bad_copies`, so that the node logs it and repairs it early. If
     /// the channel is full or closed, the report is dropped, and repair finds the missing chunk by itself.
     pub async fn run(mut self, bad_copies: mpsc::Sender<(ChunkId, ChunkFault)>, stopping: CancellationToken) {
         while !stopping.is_cancelled() {

@@ -27,15 +27,20 @@ impl SetDigest {
 
     /// Adds a chunk, which must not be in the set yet.
     pub fn add(&mut self, id: &ChunkId) {
-        for (lane, term) in self.0.iter_mut().zip(lanes(id)) {
-            *lane = lane.wrapping_add(term);
-        }
+        self.merge(Self(lanes(id)));
     }
 
     /// Removes a chunk, which must be in the set.
     pub fn remove(&mut self, id: &ChunkId) {
         for (lane, term) in self.0.iter_mut().zip(lanes(id)) {
             *lane = lane.wrapping_sub(term);
+        }
+    }
+
+    /// Adds the chunks of another set, which must share no chunk with this one.
+    pub fn merge(&mut self, other: Self) {
+        for (lane, term) in self.0.iter_mut().zip(other.0) {
+            *lane = lane.wrapping_add(term);
         }
     }
 

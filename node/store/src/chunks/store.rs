@@ -38,9 +38,6 @@ impl ChunkStore {
 
     /// Runs [`ChunkDirectory::put`] on a worker. If the call is cancelled, the chunk is durable or absent, and the receipt is
     /// lost.
-    ///
-    /// # Errors
-    /// See [`PutError`].
     pub async fn put(&self, id: ChunkId, bytes: Bytes) -> Result<Receipt, PutError> {
         self.on_worker(&self.writers, move |directory| directory.put(id, &bytes))
             .await
@@ -48,17 +45,11 @@ impl ChunkStore {
     }
 
     /// Runs [`ChunkDirectory::get`] on a worker. Cancel safe. There is no range read, because verifying needs the whole chunk.
-    ///
-    /// # Errors
-    /// See [`GetError`].
     pub async fn get(&self, id: ChunkId) -> Result<Bytes, GetError> {
         self.get_with(id, Bytes::from).await
     }
 
     /// As [`Self::get`], but also runs `with` on the worker thread, while the bytes are still in its CPU cache.
-    ///
-    /// # Errors
-    /// See [`GetError`].
     pub async fn get_with<T: Send + 'static>(
         &self,
         id: ChunkId,
@@ -69,9 +60,6 @@ impl ChunkStore {
     }
 
     /// Runs [`ChunkDirectory::remove`] on a worker.
-    ///
-    /// # Errors
-    /// See [`RemoveError`].
     pub async fn remove(
         &self,
         id: ChunkId,

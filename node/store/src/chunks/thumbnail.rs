@@ -52,9 +52,6 @@ pub enum ThumbnailError {
 }
 
 /// Makes a JPEG of at most [`EDGE_PIXELS_MAX`] pixels per side. Takes up to a second, and about `DECODED_BYTES_MAX` of memory.
-///
-/// # Errors
-/// See [`ThumbnailError`].
 pub fn thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
     if image.len() > SOURCE_BYTES_MAX {
         return Err(ThumbnailError::TooLarge);

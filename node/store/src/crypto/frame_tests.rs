@@ -292,7 +292,7 @@ proptest! {
 }
 
 /// Prints timings without asserting them. Takes the fastest of many short batches, because other load only adds time.
-/// `cargo test --release -p plantao-node --lib seal_cost -- --nocapture`.
+/// `cargo test --release -p plantao-node-store --lib seal_and_open_timings -- --nocapture`.
 #[test]
 #[allow(clippy::print_stdout)]
 fn seal_cost_is_printed() {

@@ -216,7 +216,7 @@ impl Keyring {
 
     /// Unwraps the key in its stored version, bypassing the cache.
     fn unwrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
-        let unwrapped = self.epoch(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
+        let unwrapped = self.epoch_key(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
         unwrapped.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
     }
 
@@ -229,7 +229,7 @@ impl Keyring {
             }
             *hierarchy.epoch_frames.last_key_value().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?.0
         };
-        let epoch = self.epoch(newest)?;
+        let epoch = self.epoch_key(newest)?;
         let stored = DataKey::generate(&*self.entropy);
         let wrapped = epoch.wrap(self.cluster, owner, &stored, &*self.entropy);
         let key = Arc::new(self.newest_version(stored)?);
@@ -266,7 +266,7 @@ impl Keyring {
     /// HMAC-SHA-256 of a request's canonical bytes under the cluster's tag key.
     pub fn content_tag(&self, canonical: &[u8]) -> Result<Tag, KeyError> {
         let mac = self.cluster_mac(ClusterKeyName::Tag)?;
-        Ok(tag(&mac, &[CONTENT_TAG_LABEL, canonical]))
+        Ok(compute_tag(&mac, &[CONTENT_TAG_LABEL, canonical]))
     }
 
     /// The token by which a patient is found: HMAC-SHA-256 of the term and its digits under the cluster's search key.
@@ -280,7 +280,7 @@ impl Keyring {
             SearchTerm::Cpf => &[1],
             SearchTerm::Phone => &[2],
         };
-        Ok(tag(&mac, &[SEARCH_LABEL, term, digits.as_bytes()]))
+        Ok(compute_tag(&mac, &[SEARCH_LABEL, term, digits.as_bytes()]))
     }
 
     /// Derives the id of the patient whom a source calls `label`: the first 16 bytes of an HMAC-SHA-256 under the cluster's
@@ -288,7 +288,7 @@ impl Keyring {
     /// not even trying all CPFs reveals the label.
     pub fn patient_id(&self, label: &str) -> Result<[u8; 16], KeyError> {
         let mac = self.cluster_mac(ClusterKeyName::Search)?;
-        let Tag(tag) = tag(&mac, &[PATIENT_ID_LABEL, label.as_bytes()]);
+        let Tag(tag) = compute_tag(&mac, &[PATIENT_ID_LABEL, label.as_bytes()]);
         let mut id = [0; 16];
         id.copy_from_slice(&tag[..16]);
         Ok(id)
@@ -297,10 +297,13 @@ impl Keyring {
     /// Computes a keyed digest for people's ids, their recovery codes, or the key of their rows. `purpose` must contain no zero
     /// byte.
     pub fn people_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
-        Ok(tag(&*self.cluster_mac(ClusterKeyName::Search)?, &[b"plantao people ", purpose.as_bytes(), &[0], text]))
+        Ok(compute_tag(
+            &*self.cluster_mac(ClusterKeyName::Search)?,
+            &[b"plantao people ", purpose.as_bytes(), &[0], text],
+        ))
     }
 
-    fn epoch(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
+    fn epoch_key(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
         if let Some(key) = read(&self.hierarchy).epochs.get(&number) {
             return Ok(Arc::clone(key));
         }
@@ -376,7 +379,7 @@ impl KeyHierarchy {
     }
 }
 
-fn tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
+fn compute_tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
     let mut mac = mac.clone();
     for part in parts {
         mac.update(part);

@@ -1,7 +1,7 @@
 //! Generates `uniq`, the 32 bytes that give each message its own key.
 //!
 //! ```text
-//! uniq = BLAKE3-keyed(seed, counter u64 LE | length of place u64 LE | place | plaintext)
+//! uniq = BLAKE3-keyed(seed, counter u64 LE | length of row key u64 LE | row key | plaintext)
 //! seed = 32 random bytes per source, made at its start
 //! ```
 //!
@@ -31,7 +31,7 @@ impl UniqSource {
         self.next_at(&[], plaintext)
     }
 
-    /// As `next`, but also mixes in `place`. Compact rows need that, because their message key does not depend on the row key.
+    /// As [`Self::next`], but also mixes in `row_key`. Compact rows need that, because their message key does not depend on the row key.
     pub(super) fn next_at(&self, row_key: &[u8], plaintext: &[u8]) -> [u8; 32] {
         let count = self.counter.fetch_add(1, Ordering::Relaxed);
         let mut hasher = blake3::Hasher::new_keyed(&self.seed);

@@ -156,7 +156,7 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Does no I/O.
+    /// Names the directory without creating it.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
     }

@@ -17,6 +17,8 @@ pub const META: &[u8] = &[0x00];
 pub const MEMBERSHIP: &[u8] = &[0x00, 0x01];
 /// Key of the checksum row.
 pub const CHECKSUM: &[u8] = &[0x00, 0x02];
+/// First byte of the meta, membership and checksum rows.
+pub const META_PREFIX: u8 = 0x00;
 /// First byte of a part row.
 pub const PART: u8 = 0x01;
 /// First byte of the encryption context of a snapshot part.

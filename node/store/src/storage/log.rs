@@ -75,9 +75,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::read`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
         match self {
             Self::Wal(wal) => wal.read(range, bytes_max).await,
@@ -86,9 +83,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::append`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn append(
         &self,
         entries: Vec<LogEntry>,
@@ -101,9 +95,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::save_vote`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn save_vote(&self, ballot: StoredVote) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.save_vote(ballot).await,
@@ -125,9 +116,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::truncate_after`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn truncate_after(&self, keep: Option<EntryId>) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => return wal.truncate_after(keep).await,
@@ -137,9 +125,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::purge`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn purge(&self, upto: EntryId) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => return wal.purge(upto).await,
@@ -149,9 +134,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::close_file`]. A supplied log has no files.
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn close_file(&self) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.close_file().await,
@@ -168,9 +150,6 @@ impl RaftLog {
     }
 
     /// As [`Wal::close`].
-    ///
-    /// # Errors
-    /// See [`WalError`].
     pub async fn close(&self) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.close().await,

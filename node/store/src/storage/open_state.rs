@@ -5,15 +5,15 @@
 //! ```text
 //! state/CHECKPOINT        which generation is the state; two slots
 //! state/gen-<n>/          the engine's directory
-//! state/bad-<n>/          set aside, at most BAD_KEPT
+//! state/bad-<n>/          set aside, at most SET_ASIDE_KEPT
 //! state/DISTRUST          an engine panicked, or a row was damaged, while the node ran
 //! state/OPENING           one byte for each start that has not got through its scan yet
 //! ```
 
-use super::fs::{FsError, create_dir_durably, remove_durably, sync_dir};
+use super::fs::{FsError, create_dir_durably, io_error, remove_durably, sync_dir};
 use super::snapshot::{self, PART_BYTES_MAX, SnapshotStore};
 use super::state::checkpoint::{CheckpointFile, CheckpointRecord, StateOwner};
-use super::state::encrypted::{DISTRUST, EncryptedState, FrozenRows};
+use super::state::encrypted::{DISTRUST, EncryptedState, FrozenRows, OpenedEngine};
 use super::state::instance::{EngineInstance, EngineOpener, NoRows, generation_dir, read_meta};
 use super::state::row_cipher::RowCipher;
 use super::state::scanner::{ScanResult, scan, scan_without_history};
@@ -296,7 +296,7 @@ impl UnverifiedState {
     }
 
     /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
-    /// [`SnapshotStore::check`] while the node works.
+    /// [`SnapshotStore::verify_newest_while_serving`] while the node works.
     pub fn defer_history(&mut self) {
         self.defers_history = !self.needs_engine_conversion();
     }
@@ -425,7 +425,7 @@ fn inspect_directory(
     };
     let found = DirectoryFindings {
         checkpoint,
-        generations: generations(&options.dir)?,
+        generations: list_generations(&options.dir)?,
         has_distrust_marker: options.dir.join(DISTRUST).exists(),
         open_attempts: fs::metadata(options.dir.join(OPENING)).map_or(0, |file| file.len()),
         has_snapshot: snapshots.current().is_some(),
@@ -495,7 +495,8 @@ impl StateOpener<'_> {
         stale_generations.retain(|generation| *generation != record.generation);
         let instance = Arc::new(instance);
         let verification = RowsVerification::pending(meta.rows);
-        let state = Arc::new(self.store(file, Arc::clone(&instance), meta, verification));
+        let state =
+            Arc::new(self.build_store(file, OpenedEngine { instance: Arc::clone(&instance), meta, verification }));
         let (store, options) = (state.clone(), options.clone());
         Ok(OpenedUnverified::UnverifiedState(Box::new(UnverifiedState {
             store,
@@ -557,26 +558,13 @@ impl StateOpener<'_> {
         let file = CheckpointFile::create(&options.dir.join(CHECKPOINT), record)?;
         remove_durably(&options.dir.join(DISTRUST))?;
         clear_open_attempts(&options.dir)?;
-        Ok(self.store(file, Arc::new(instance), meta.clone(), RowsVerification::verified()))
+        let verification = RowsVerification::verified();
+        Ok(self.build_store(file, OpenedEngine { instance: Arc::new(instance), meta: meta.clone(), verification }))
     }
 
-    fn store(
-        &self,
-        file: CheckpointFile,
-        instance: Arc<EngineInstance>,
-        meta: StateMeta,
-        verification: RowsVerification,
-    ) -> EncryptedState {
+    fn build_store(&self, file: CheckpointFile, opened: OpenedEngine) -> EncryptedState {
         let StateOptions { dir, engine, cipher, schema, .. } = self.options;
-        EncryptedState::new(
-            dir,
-            *engine,
-            Arc::clone(cipher),
-            schema,
-            Arc::clone(&self.engines),
-            file,
-            (instance, meta, verification),
-        )
+        EncryptedState::new(dir, *engine, Arc::clone(cipher), schema, Arc::clone(&self.engines), file, opened)
     }
 }
 
@@ -615,15 +603,11 @@ fn rebuild_reason(error: &Error) -> RebuildReason {
     }
 }
 
-fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
-    move |source| FsError::Io { operation, path: path.to_owned(), source }
-}
-
 /// Returns the numbers that follow `prefix` in the names of the directory's entries, in ascending order.
 fn numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
     let mut numbers = Vec::new();
-    for entry in fs::read_dir(dir).map_err(failed("list", dir))? {
-        let name = entry.map_err(failed("list", dir))?.file_name();
+    for entry in fs::read_dir(dir).map_err(io_error("list", dir))? {
+        let name = entry.map_err(io_error("list", dir))?.file_name();
         if let Some(number) = name.to_str().and_then(|name| name.strip_prefix(prefix)?.parse().ok()) {
             numbers.push(number);
         }
@@ -632,13 +616,13 @@ fn numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
     Ok(numbers)
 }
 
-fn generations(dir: &Path) -> Result<Vec<u64>, FsError> {
+fn list_generations(dir: &Path) -> Result<Vec<u64>, FsError> {
     numbered_entries(dir, "gen-")
 }
 
 fn remove_tree(path: &Path) -> Result<(), FsError> {
     match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(failed("remove", path)(error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("remove", path)(error)),
         _ => Ok(()),
     }
 }
@@ -646,7 +630,7 @@ fn remove_tree(path: &Path) -> Result<(), FsError> {
 fn set_aside(dir: &Path, bad: &Path) -> Result<(), FsError> {
     let mut kept = numbered_entries(dir, instance::SET_ASIDE_PREFIX)?;
     let next = kept.last().copied().unwrap_or_default().saturating_add(1);
-    fs::rename(bad, dir.join(format!("{}{next}", instance::SET_ASIDE_PREFIX))).map_err(failed("rename", bad))?;
+    fs::rename(bad, dir.join(format!("{}{next}", instance::SET_ASIDE_PREFIX))).map_err(io_error("rename", bad))?;
     kept.push(next);
     for old in kept.iter().take(kept.len().saturating_sub(SET_ASIDE_KEPT)) {
         remove_tree(&dir.join(format!("{}{old}", instance::SET_ASIDE_PREFIX)))?;

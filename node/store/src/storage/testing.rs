@@ -7,7 +7,7 @@ use crate::storage::open_state;
 use crate::storage::open_state::{OpenStateError, OpenedState, StateOptions, StateOrigin};
 use crate::storage::snapshot::SnapshotStore;
 use crate::storage::state::checkpoint::StateOwner;
-use crate::storage::state::row_cipher::{RowCipher, RowDecryptError as SealError};
+use crate::storage::state::row_cipher::{RowCipher, RowDecryptError};
 use plantao_node_types::level::LEVEL_FIRST;
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::{Changes, ClusterId, NodeId};
@@ -61,11 +61,11 @@ impl RowCipher for TestRowCipher {
         [&nonce, &tag.as_bytes()[..16], &text].concat()
     }
 
-    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, SealError> {
-        let (nonce, rest) = ciphertext.split_at_checked(8).ok_or(SealError)?;
-        let (tag, text) = rest.split_at_checked(16).ok_or(SealError)?;
+    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, RowDecryptError> {
+        let (nonce, rest) = ciphertext.split_at_checked(8).ok_or(RowDecryptError)?;
+        let (tag, text) = rest.split_at_checked(16).ok_or(RowDecryptError)?;
         if self.keyed(1, row_key, nonce).update(text).finalize().as_bytes()[..16] != *tag {
-            return Err(SealError);
+            return Err(RowDecryptError);
         }
         Ok(self.stream(row_key, nonce, text))
     }

@@ -96,9 +96,6 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
     }
 
     /// Writes the record to both slots in turn, so that it survives damage to either slot.
-    ///
-    /// # Errors
-    /// As [`Self::write`].
     pub(crate) fn write_both_slots(&mut self, content: T) -> Result<(), FsError>
     where
         T: Clone,

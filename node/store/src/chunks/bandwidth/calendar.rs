@@ -110,12 +110,12 @@ impl BandwidthCalendar {
             (Vec::new(), None, Vec::new());
         for entry in text.split(',').map(str::trim) {
             match parse_entry(entry) {
-                Ok(Entry::Otherwise(cap)) => {
+                Ok(CalendarEntry::Otherwise(cap)) => {
                     if otherwise.replace(cap).is_some() {
                         faults.push(CalendarError::TwoElse);
                     }
                 }
-                Ok(Entry::CapWindow(window)) => {
+                Ok(CalendarEntry::CapWindow(window)) => {
                     // Two windows overlap exactly if one of them starts inside the other.
                     if windows.iter().any(|other| other.contains(window.start) || window.contains(other.start)) {
                         faults.push(CalendarError::Overlap { entry: entry.to_owned() });
@@ -289,16 +289,16 @@ pub enum CalendarError {
     TooMany { what: &'static str, most: usize },
 }
 
-enum Entry {
+enum CalendarEntry {
     CapWindow(CapWindow),
     Otherwise(BandwidthCap),
 }
 
-fn parse_entry(entry: &str) -> Result<Entry, CalendarError> {
+fn parse_entry(entry: &str) -> Result<CalendarEntry, CalendarError> {
     let malformed = || CalendarError::Entry { entry: entry.to_owned() };
     let (hours, rate) = entry.split_once(char::is_whitespace).ok_or_else(malformed)?;
     if hours == "else" {
-        return Ok(Entry::Otherwise(parse_rate(rate)?));
+        return Ok(CalendarEntry::Otherwise(parse_rate(rate)?));
     }
     let (start, end) = hours.split_once('-').ok_or_else(malformed)?;
     let (start, end) = (parse_time(start)?, parse_time(end)?);
@@ -306,7 +306,7 @@ fn parse_entry(entry: &str) -> Result<Entry, CalendarError> {
     if start == end || start == DAY_MINUTES {
         return Err(CalendarError::Empty { entry: entry.to_owned() });
     }
-    Ok(Entry::CapWindow(CapWindow { start: DayMinute(start), end: DayMinute(end % DAY_MINUTES), cap }))
+    Ok(CalendarEntry::CapWindow(CapWindow { start: DayMinute(start), end: DayMinute(end % DAY_MINUTES), cap }))
 }
 
 /// Parses `HH:MM` into minutes since midnight. Accepts 24:00.

@@ -18,7 +18,7 @@ pub enum TransferPriority {
     Awaited,
     /// Recent images, such as those of today's patients.
     Fresh,
-    /// The other images.
+    /// Older images, such as those that repair or a new node needs.
     Backlog,
     /// Files of a restic repository. A snapshot is protected only after every earlier file, so the oldest goes first.
     Backup,
@@ -61,14 +61,14 @@ pub struct QueuedChunk {
 
 /// The size of the queue, per lane.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Backlog {
+pub struct QueueTotals {
     /// Chunks, in the order of [`TransferPriority::ALL`].
     pub chunks: [u64; TransferPriority::ALL.len()],
     /// Bytes, in the same order.
     pub bytes: [u64; TransferPriority::ALL.len()],
 }
 
-impl Backlog {
+impl QueueTotals {
     pub fn bytes_total(&self) -> u64 {
         self.bytes.iter().sum()
     }
@@ -83,13 +83,19 @@ pub struct TransferQueue {
     arrivals: u64,
     order: BTreeSet<(Rank, ChunkId)>,
     waiting: BTreeMap<ChunkId, (QueuedChunk, Rank)>,
-    backlog: Backlog,
+    backlog: QueueTotals,
 }
 
 impl TransferQueue {
     /// Creates a queue of at most `chunks_max` chunks. Overflow is harmless, because repair finds missing copies again.
     pub fn new(chunks_max: usize) -> Self {
-        Self { chunks_max, arrivals: 0, order: BTreeSet::new(), waiting: BTreeMap::new(), backlog: Backlog::default() }
+        Self {
+            chunks_max,
+            arrivals: 0,
+            order: BTreeSet::new(),
+            waiting: BTreeMap::new(),
+            backlog: QueueTotals::default(),
+        }
     }
 
     /// Queues a chunk. A chunk that is already queued keeps the higher of its two priorities. If the queue overflows, the last
@@ -134,7 +140,7 @@ impl TransferQueue {
         Some(chunk)
     }
 
-    pub fn backlog(&self) -> Backlog {
+    pub fn backlog(&self) -> QueueTotals {
         self.backlog
     }
 }
@@ -173,7 +179,7 @@ mod tests {
         assert_eq!(lanes.backlog().chunks, [2, 2, 2, 2]);
         assert_eq!(lanes.backlog().bytes, [100, 70, 40, 150]);
         assert_eq!(ids(&mut lanes), [4, 6, 5, 2, 3, 1, 8, 7]);
-        assert_eq!(lanes.backlog(), Backlog::default());
+        assert_eq!(lanes.backlog(), QueueTotals::default());
     }
 
     #[test]

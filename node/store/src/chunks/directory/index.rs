@@ -103,7 +103,7 @@ impl ChunkIndex {
         self.partitions[usize::from(number)].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn of(&self, id: &ChunkId) -> MutexGuard<'_, Partition> {
+    fn lock_partition_of(&self, id: &ChunkId) -> MutexGuard<'_, Partition> {
         self.partition(partition_of(id))
     }
 
@@ -121,7 +121,7 @@ impl ChunkIndex {
 
     /// Records that a put wrote or verified a copy, `put` seconds after the store was opened.
     pub(super) fn note_put(&self, id: ChunkId, bytes: u32, checked: UnixSeconds, put: u32) {
-        let mut partition = self.of(&id);
+        let mut partition = self.lock_partition_of(&id);
         match partition.find(&id) {
             Ok(at) => {
                 let entry = &mut partition.entries[at];
@@ -138,7 +138,7 @@ impl ChunkIndex {
 
     /// Records that a check found a copy good. Adds the copy if the index lacks it, as after an operator copied it in.
     pub(super) fn note_checked(&self, id: ChunkId, bytes: u32, checked: UnixSeconds) {
-        let mut partition = self.of(&id);
+        let mut partition = self.lock_partition_of(&id);
         partition.unsaved = true;
         match partition.find(&id) {
             Ok(at) => partition.entries[at].checked = checked,
@@ -150,7 +150,7 @@ impl ChunkIndex {
     }
 
     pub(super) fn forget(&self, id: &ChunkId) {
-        let mut partition = self.of(id);
+        let mut partition = self.lock_partition_of(id);
         if let Ok(at) = partition.find(id) {
             let entry = partition.entries.remove(at);
             partition.bytes -= u64::from(entry.bytes);
@@ -172,13 +172,13 @@ impl ChunkIndex {
     }
 
     pub(crate) fn get(&self, id: &ChunkId) -> Option<StoredChunk> {
-        let partition = self.of(id);
+        let partition = self.lock_partition_of(id);
         partition.find(id).ok().map(|at| partition.entries[at].to_stored_chunk())
     }
 
     /// Returns the time since the copy's last put, or else since the store was opened. `now` is in seconds since the opening.
     pub(super) fn time_since_put(&self, id: &ChunkId, now: u32) -> Option<Duration> {
-        let partition = self.of(id);
+        let partition = self.lock_partition_of(id);
         let at = partition.find(id).ok()?;
         Some(Duration::from_secs(u64::from(now.saturating_sub(partition.entries[at].put))))
     }
@@ -215,7 +215,6 @@ impl ChunkIndex {
 
     pub(super) fn total(&self) -> ChunkTotals {
         let mut total = ChunkTotals::default();
-        let mut lanes = [0_u64; 4];
         for number in 0..=u8::MAX {
             let part = self.summary(number);
             total.count += part.count;
@@ -224,15 +223,8 @@ impl ChunkIndex {
                 (Some(a), Some(b)) => Some(a.min(b)),
                 (a, b) => a.or(b),
             };
-            for (lane, bytes) in lanes.iter_mut().zip(part.digest.to_bytes().as_chunks().0) {
-                *lane = lane.wrapping_add(u64::from_le_bytes(*bytes));
-            }
+            total.digest.merge(part.digest);
         }
-        let mut digest = [0; 32];
-        for (place, lane) in digest.as_chunks_mut().0.iter_mut().zip(lanes) {
-            *place = lane.to_le_bytes();
-        }
-        total.digest = SetDigest::from_bytes(digest);
         total
     }
 

@@ -95,7 +95,7 @@ impl DirectoryLayout {
         self.root.join("checks").join(format!("{number:02x}"))
     }
 
-    fn incarnation(&self) -> PathBuf {
+    fn incarnation_path(&self) -> PathBuf {
         self.root.join("incarnation")
     }
 
@@ -105,14 +105,14 @@ impl DirectoryLayout {
 
     /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
     pub(super) fn is_chunk_directory(&self) -> bool {
-        [self.incarnation(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
+        [self.incarnation_path(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
     }
 
     /// Makes the next [`Self::prepare`] give the directory a new incarnation.
     pub(super) fn forget_incarnation(&self) -> Result<(), FsError> {
-        fs::remove_file(self.incarnation()).map_err(|source| FsError::Io {
+        fs::remove_file(self.incarnation_path()).map_err(|source| FsError::Io {
             operation: "remove",
-            path: self.incarnation(),
+            path: self.incarnation_path(),
             source,
         })
     }
@@ -128,7 +128,7 @@ impl DirectoryLayout {
             _ => {
                 findings.is_new = true;
                 let incarnation = StoreIncarnation::from_bytes(random(entropy));
-                write_durably(&self.incarnation(), &encode_incarnation(incarnation))
+                write_durably(&self.incarnation_path(), &encode_incarnation(incarnation))
                     .map_err(OpenStoreError::Directory)?;
                 incarnation
             }
@@ -150,7 +150,7 @@ impl DirectoryLayout {
 
     /// Returns `None` if the incarnation file is missing or damaged. Receipts that cannot be attributed must not count.
     fn read_incarnation(&self) -> Result<Option<StoreIncarnation>, OpenStoreError> {
-        match read_bounded(&self.incarnation(), INCARNATION_BYTES as u64) {
+        match read_bounded(&self.incarnation_path(), INCARNATION_BYTES as u64) {
             Ok(bytes) => Ok(decode_incarnation(&bytes)),
             Err(FsError::TooLarge { .. }) => Ok(None),
             Err(error) if error.is_not_found() => Ok(None),

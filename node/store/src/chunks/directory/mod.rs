@@ -17,7 +17,7 @@ pub(super) mod syscalls;
 use super::directory::group_sync::{GroupSync, SyncFailure};
 use super::directory::index::{ChunkIndex, ChunkTotals, StoredChunk, UnixSeconds};
 use super::directory::layout::{DirectoryLayout, OpenFindings, PreparedDirectory};
-use super::directory::syscalls::{Disk, FileObserver, ReadFailure, ReadSource, is_full};
+use super::directory::syscalls::{ChunkSyscalls, FileObserver, ReadFailure, ReadSource, is_full};
 use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_cipher::{CHUNK_BYTES_MAX, chunk_id};
@@ -74,7 +74,7 @@ pub struct RemovalFacts {
 pub enum RemovalOutcome {
     /// The file is deleted, and the deletion is durable.
     Removed {
-        /// Disk space freed.
+        /// ChunkSyscalls space freed.
         bytes: u32,
     },
     /// The caller's final check, under the chunk's lock, refused the removal.
@@ -133,7 +133,7 @@ impl DirectoryInstance {
     }
 }
 
-/// What the node found under a chunk's file name.
+/// The state of the file that has a chunk's name.
 enum CopyState {
     Good(Vec<u8>),
     Absent,
@@ -145,15 +145,17 @@ enum CopyState {
 pub struct ChunkDirectory {
     layout: DirectoryLayout,
     reserve_bytes: u64,
-    disk: Disk,
+    disk: ChunkSyscalls,
     clock: SharedClock,
     entropy: SharedEntropy,
     opened: Instant,
     open_findings: OpenFindings,
     /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
     instance: RwLock<DirectoryInstance>,
+    /// The chunk locks. The comment of [`crate::chunks`] lists the races that they prevent.
     stripes: Box<[Mutex<()>]>,
-    held: ChunkIndex,
+    index: ChunkIndex,
+    /// Set after a failed sync, which may have dropped pages that still look written. Puts and removals then fail.
     poisoned: AtomicBool,
     next_incoming: AtomicU64,
     quarantined: AtomicU64,
@@ -170,10 +172,7 @@ impl ChunkDirectory {
         Self::open_with_observer(options, clock, entropy, None)
     }
 
-    /// As [`Self::open`], and reports every later change to `witness`.
-    ///
-    /// # Errors
-    /// As [`Self::open`].
+    /// As [`Self::open`], and reports every later change to `observer`.
     pub fn open_with_observer(
         options: DirectoryOptions,
         clock: SharedClock,
@@ -182,20 +181,20 @@ impl ChunkDirectory {
     ) -> Result<Self, OpenStoreError> {
         let layout = DirectoryLayout::new(options.path);
         let PreparedDirectory { lock, incarnation, findings: mut open_findings } = layout.prepare(&*entropy)?;
-        let held = ChunkIndex::new();
-        layout.fill_index(&held, UnixSeconds::of(clock.now()), &mut open_findings)?;
+        let index = ChunkIndex::new();
+        layout.fill_index(&index, UnixSeconds::of(clock.now()), &mut open_findings)?;
         let (quarantined, next_quarantine_number) = layout.quarantined();
         Ok(Self {
             layout,
             reserve_bytes: options.reserve_bytes,
-            disk: Disk::new(observer),
+            disk: ChunkSyscalls::new(observer),
             clock,
             entropy,
             opened: Instant::now(),
             open_findings,
             instance: RwLock::new(DirectoryInstance::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
-            held,
+            index,
             poisoned: AtomicBool::new(false),
             next_incoming: AtomicU64::new(0),
             quarantined: AtomicU64::new(quarantined),
@@ -230,9 +229,6 @@ impl ChunkDirectory {
     }
 
     /// Gives the directory a new incarnation, and keeps its chunks.
-    ///
-    /// # Errors
-    /// As [`Self::reopen`].
     pub fn reset_incarnation(&self) -> Result<(), OpenStoreError> {
         self.layout.forget_incarnation().map_err(OpenStoreError::Directory)?;
         self.reopen().map(drop)
@@ -250,9 +246,9 @@ impl ChunkDirectory {
         let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
             self.layout.prepare(&*self.entropy)?;
         *instance = DirectoryInstance::new(incarnation, lock);
-        self.held.forget_all();
+        self.index.forget_all();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
-        self.layout.fill_index(&self.held, UnixSeconds::of(self.clock.now()), &mut open_findings)?;
+        self.layout.fill_index(&self.index, UnixSeconds::of(self.clock.now()), &mut open_findings)?;
         self.quarantined.store(self.layout.quarantined().0, Ordering::Relaxed);
         Ok(incarnation)
     }
@@ -291,11 +287,11 @@ impl ChunkDirectory {
     }
 
     fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
-        let _lock = self.lock(&id);
+        let _lock = self.lock_chunk(&id);
         match self.inspect_copy(&id, ReadSource::Cached) {
             CopyState::Good(_) => {
                 // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
-                self.held.note_put(id, length, self.now(), self.uptime());
+                self.index.note_put(id, length, self.now(), self.uptime());
                 Ok(true)
             }
             CopyState::Absent => Ok(false),
@@ -322,7 +318,7 @@ impl ChunkDirectory {
             self.disk.sync_file(&file, &path).map_err(|source| self.sync_error(source))?;
         }
         drop(file);
-        let _lock = self.lock(&id);
+        let _lock = self.lock_chunk(&id);
         let name = self.layout.chunk(&id);
         if let Err(source) = self.disk.rename(&path, &name) {
             // A directory in the chunk's place is the one thing that a rename does not replace.
@@ -333,7 +329,7 @@ impl ChunkDirectory {
             self.disk.rename(&path, &name).map_err(|source| self.write_error("name", source))?;
         }
         std::mem::forget(incoming);
-        self.held.note_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime());
+        self.index.note_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime());
         Ok(())
     }
 
@@ -395,18 +391,15 @@ impl ChunkDirectory {
     }
 
     /// As [`Self::get`], but bypasses the page cache and records the time of the check.
-    ///
-    /// # Errors
-    /// As [`Self::get`].
     pub fn check(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
-        let bytes = match self.held.get(&id) {
+        let bytes = match self.index.get(&id) {
             Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk(&id)).unwrap_or_default(),
             _ => self.fetch(id, ReadSource::Disk)?,
         };
-        let _lock = self.lock(&id);
+        let _lock = self.lock_chunk(&id);
         // A chunk that was removed during the read must not return to the index.
         if self.layout.chunk(&id).exists() {
-            self.held.note_checked(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
+            self.index.note_checked(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
         }
         increment(&self.counters.scrubbed);
         Ok(bytes)
@@ -419,12 +412,12 @@ impl ChunkDirectory {
             CopyState::Absent | CopyState::Bad(_) => {}
         }
         // Read again under the lock: a concurrent put may have written a good copy, which must not be quarantined.
-        let _lock = self.lock(&id);
+        let _lock = self.lock_chunk(&id);
         match self.inspect_copy(&id, source) {
             CopyState::Good(bytes) => Ok(bytes),
             CopyState::TransientError(source) => Err(GetError::Read { id, source }),
             CopyState::Absent => {
-                self.held.forget(&id);
+                self.index.forget(&id);
                 Err(GetError::Missing { id })
             }
             CopyState::Bad(fault) => {
@@ -434,11 +427,8 @@ impl ChunkDirectory {
         }
     }
 
-    /// Removes chunk `id` if `allows` returns true. `allows` runs under the chunk's lock, so no receipt is issued between the
-    /// check and the deletion. `allows` re-checks the replicated state. It must be quick, and must not call this directory.
-    ///
-    /// # Errors
-    /// See [`RemoveError`].
+    /// Removes chunk `id` if `may_remove` returns true. `may_remove` runs under the chunk's lock, so no receipt is issued between the
+    /// check and the deletion. `may_remove` re-checks the replicated state. It must be quick, and must not call this directory.
     pub fn remove(
         &self,
         id: ChunkId,
@@ -448,9 +438,9 @@ impl ChunkDirectory {
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(RemoveError::Poisoned);
         }
-        let lock = self.lock(&id);
-        let time_since_receipt = self.held.time_since_put(&id, self.uptime());
-        let (Some(chunk), Some(time_since_receipt)) = (self.held.get(&id), time_since_receipt) else {
+        let lock = self.lock_chunk(&id);
+        let time_since_receipt = self.index.time_since_put(&id, self.uptime());
+        let (Some(chunk), Some(time_since_receipt)) = (self.index.get(&id), time_since_receipt) else {
             return Ok(RemovalOutcome::NotFound);
         };
         if !may_remove(&RemovalFacts { chunk, time_since_receipt }) {
@@ -459,12 +449,12 @@ impl ChunkDirectory {
         match fs::remove_file(self.layout.chunk(&id)) {
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.held.forget(&id);
+                self.index.forget(&id);
                 return Ok(RemovalOutcome::NotFound);
             }
             Err(source) => return Err(RemoveError::Remove { id, source }),
         }
-        self.held.forget(&id);
+        self.index.forget(&id);
         drop(lock);
         // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
         self.sync_partition(&instance, id).map_err(|failure| match failure {
@@ -477,12 +467,12 @@ impl ChunkDirectory {
 
     /// Looks up chunk `id` in the in-memory index, without reading its file.
     pub fn held(&self, id: &ChunkId) -> Option<StoredChunk> {
-        self.held.get(id)
+        self.index.get(id)
     }
 
     /// At most `limit` copies in the order of their ids, beginning after `after`.
     pub fn list(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
-        self.held.page(after, limit)
+        self.index.page(after, limit)
     }
 
     /// Lists one partition, and drops from the index the copies whose files have vanished. Reads no chunk. Returns the number of
@@ -492,7 +482,7 @@ impl ChunkDirectory {
     /// Fails if the partition cannot be listed. The copies may still be good.
     pub fn forget_vanished(&self, partition: u8) -> io::Result<usize> {
         // Read the index before the directory, so that a copy put in between is not mistaken for a vanished one.
-        let listed = self.held.ids_of(partition);
+        let listed = self.index.ids_of(partition);
         if listed.is_empty() {
             return Ok(0);
         }
@@ -503,10 +493,10 @@ impl ChunkDirectory {
         }
         let mut vanished = 0;
         for id in listed.iter().filter(|id| !on_disk.contains(&id.to_string())) {
-            let _lock = self.lock(id);
+            let _lock = self.lock_chunk(id);
             // Check again under the lock: the copy may have been quarantined and put again since the listing.
             if fs::symlink_metadata(self.layout.chunk(id)).is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-                self.held.forget(id);
+                self.index.forget(id);
                 vanished += 1;
             }
         }
@@ -522,7 +512,7 @@ impl ChunkDirectory {
 
     /// Summarises the copies whose ids begin with the byte `partition`.
     pub fn partition(&self, partition: u8) -> ChunkTotals {
-        self.held.summary(partition)
+        self.index.summary(partition)
     }
 
     pub fn stats(&self) -> DirectoryStats {
@@ -537,13 +527,13 @@ impl ChunkDirectory {
             removed: get(&counters.removed),
             full: get(&counters.full),
             poisoned: self.poisoned.load(Ordering::SeqCst),
-            held: self.held.total(),
+            held: self.index.total(),
         }
     }
 
     /// Returns a counter that grows whenever a copy leaves the index, for any reason.
     pub fn removal_count(&self) -> u64 {
-        self.held.removal_count()
+        self.index.removal_count()
     }
 
     /// Bad copies that were found since the start.
@@ -555,16 +545,16 @@ impl ChunkDirectory {
     pub(super) fn most_overdue(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
         let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
         let due = UnixSeconds(self.now().0.checked_sub(age)?);
-        let partition = self.held.most_overdue(due)?;
-        Some((partition, self.held.overdue_of(partition, due)))
+        let partition = self.index.most_overdue(due)?;
+        Some((partition, self.index.overdue_of(partition, due)))
     }
 
     /// Saves a partition's unsaved check times. A failure risks only those times, and the next call retries.
     pub(super) fn save_checks(&self, partition: u8) -> bool {
-        let Some(entries) = self.held.take_unsaved(partition) else { return true };
+        let Some(entries) = self.index.take_unsaved(partition) else { return true };
         let saved = write_durably(&self.layout.checks(partition), &check_times::encode(partition, &entries)).is_ok();
         if !saved {
-            self.held.mark_unsaved(partition);
+            self.index.mark_unsaved(partition);
         }
         saved
     }
@@ -586,7 +576,7 @@ impl ChunkDirectory {
     fn quarantine(&self, id: &ChunkId, fault: ChunkFault) {
         let at = ChunkFault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
         increment(&self.counters.bad[at]);
-        self.held.forget(id);
+        self.index.forget(id);
         let from = self.layout.chunk(id);
         let number = self.quarantined.fetch_add(1, Ordering::Relaxed);
         let is_directory = fs::symlink_metadata(&from).is_ok_and(|metadata| metadata.is_dir());
@@ -603,7 +593,7 @@ impl ChunkDirectory {
         let _ = fs::rename(&from, to);
     }
 
-    fn lock(&self, id: &ChunkId) -> MutexGuard<'_, ()> {
+    fn lock_chunk(&self, id: &ChunkId) -> MutexGuard<'_, ()> {
         // Use the id's last byte, because the first selects the partition. Puts that share a directory sync should not share a
         // lock.
         let stripe = usize::from(id.as_bytes()[31]) % STRIPES;

@@ -60,13 +60,13 @@ pub trait FileObserver: Send + Sync + 'static {
     fn directory_synced(&self, path: &Path);
 }
 
-pub(super) struct Disk {
+pub(super) struct ChunkSyscalls {
     observer: Option<Arc<dyn FileObserver>>,
     #[cfg(test)]
     pub(crate) faults: faults::Faults,
 }
 
-impl Disk {
+impl ChunkSyscalls {
     pub(crate) fn new(observer: Option<Arc<dyn FileObserver>>) -> Self {
         Self {
             observer,

@@ -33,7 +33,7 @@ const HEIF_THUMBNAILER: &str = "/usr/bin/heif-thumbnailer";
 #[derive(Clone)]
 pub struct Thumbnailer {
     /// `None` for a node that makes no thumbnails.
-    turn: Option<Arc<Semaphore>>,
+    permits: Option<Arc<Semaphore>>,
 }
 
 /// The right to make one thumbnail.
@@ -47,14 +47,14 @@ pub struct ThumbnailProcess {
 
 impl Default for Thumbnailer {
     fn default() -> Self {
-        Self { turn: Some(Arc::new(Semaphore::new(1))) }
+        Self { permits: Some(Arc::new(Semaphore::new(1))) }
     }
 }
 
 impl Thumbnailer {
     /// Makes no thumbnails. For a node that runs in a program other than `plantaod`, such as the simulation.
     pub const fn disabled() -> Self {
-        Self { turn: None }
+        Self { permits: None }
     }
 
     /// Whether an image of this type may get a thumbnail.
@@ -66,13 +66,13 @@ impl Thumbnailer {
                 false
             }
         };
-        self.turn.is_some() && has_decoder
+        self.permits.is_some() && has_decoder
     }
 
     /// Waits until no other thumbnail is being made. Cancel safe.
     pub async fn turn(&self) -> Result<ThumbnailPermit, ThumbnailError> {
-        let turn = self.turn.clone().ok_or(ThumbnailError::Stopped)?;
-        turn.acquire_owned().await.map(ThumbnailPermit).map_err(stopped)
+        let permits = self.permits.clone().ok_or(ThumbnailError::Stopped)?;
+        permits.acquire_owned().await.map(ThumbnailPermit).map_err(stopped)
     }
 }
 

@@ -112,7 +112,7 @@ impl Keyring {
     pub fn prepare_root_switch(&self, next: KeyId) -> Result<SwitchKeys, KeyError> {
         let root = RootKey::from_bytes(&*self.root_bytes(next)?);
         let entropy = &*self.entropy;
-        let former = self.epoch(self.generation())?;
+        let former = self.epoch_key(self.generation())?;
         let archive = self.archive_keys()?;
         let epoch = EpochKey::generate(former.number().saturating_add(1), entropy);
         let wrap = |owner, key: &DataKey| epoch.wrap(self.cluster, owner, key, entropy);
@@ -133,7 +133,7 @@ impl Keyring {
     /// Rewraps a key under the current epoch. Unwraps the result as a check, because the old frame is about to be replaced.
     pub fn rewrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<WrappedKey, KeyError> {
         let key = self.unwrap(owner, wrapped)?;
-        let rewrapped = self.epoch(self.generation())?.wrap(self.cluster, owner, &key, &*self.entropy);
+        let rewrapped = self.epoch_key(self.generation())?.wrap(self.cluster, owner, &key, &*self.entropy);
         self.unwrap(owner, &rewrapped).map(|_| rewrapped)
     }
 }

@@ -102,9 +102,6 @@ impl NodeIdentity {
     }
 
     /// Reads and verifies the identity file.
-    ///
-    /// # Errors
-    /// See [`IdentityError`].
     pub fn load(path: &Path) -> Result<Self, IdentityError> {
         let bytes = read_bounded(path, BYTES_MAX).map_err(|source| {
             if source.is_not_found() { IdentityError::Absent } else { IdentityError::Read(source) }

@@ -54,7 +54,7 @@ pub struct FormatLevels {
     newest: u32,
     reached: AtomicU32,
     /// Set once `reached` is at least [`LEVEL_SERVED`].
-    served: SetOnce<()>,
+    served_flag: SetOnce<()>,
     identity_file: Option<(PathBuf, Mutex<NodeIdentity>)>,
 }
 
@@ -64,14 +64,14 @@ impl FormatLevels {
         Self {
             newest: level_max.min(LEVEL_NEWEST),
             reached: identity.level().into(),
-            served: SetOnce::new_with((identity.level() >= LEVEL_SERVED).then_some(())),
+            served_flag: SetOnce::new_with((identity.level() >= LEVEL_SERVED).then_some(())),
             identity_file: Some((path, Mutex::new(identity))),
         }
     }
 
-    /// Writes no mark. For a state machine that has no data directory.
+    /// Tracks the levels of a state machine that has no data directory, and so no identity file to mark.
     pub fn unmarked(newest: u32) -> Self {
-        Self { newest, reached: LEVEL_FIRST.into(), served: SetOnce::new(), identity_file: None }
+        Self { newest, reached: LEVEL_FIRST.into(), served_flag: SetOnce::new(), identity_file: None }
     }
 
     /// The newest level that this node reads and writes.
@@ -86,12 +86,12 @@ impl FormatLevels {
 
     /// Whether the cluster has committed a level that this program serves. The answer needs no disk.
     pub fn is_served(&self) -> bool {
-        self.served.initialized()
+        self.served_flag.initialized()
     }
 
     /// Waits until [`Self::is_served`].
     pub async fn served(&self) {
-        self.served.wait().await;
+        self.served_flag.wait().await;
     }
 
     /// Checks that this node supports `level`.
@@ -125,7 +125,7 @@ impl FormatLevels {
         self.reached.fetch_max(level, Ordering::Release);
         if level >= LEVEL_SERVED {
             // The flag is already set if an earlier level set it.
-            let _ = self.served.set(());
+            let _ = self.served_flag.set(());
         }
         Ok(())
     }

@@ -99,18 +99,12 @@ impl MarkerError {
 }
 
 /// Fails if a marker file forbids the node to run.
-///
-/// # Errors
-/// See [`MarkerError`].
 pub fn check_markers(data: &DataDir) -> Result<(), MarkerError> {
     check_superseded(data)?;
     if pending_recovery(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
 }
 
 /// Fails if a quorum recovery has left this node out of the cluster.
-///
-/// # Errors
-/// See [`MarkerError`].
 pub fn check_superseded(data: &DataDir) -> Result<(), MarkerError> {
     match read::<Superseded>(&data.superseded(), "superseded")? {
         Some(Superseded { incarnation }) => Err(MarkerError::Superseded { incarnation }),
@@ -127,9 +121,6 @@ pub fn mark_superseded(data: &DataDir, incarnation: u32) -> Result<(), MarkerErr
 }
 
 /// Returns the unfinished quorum recovery, if there is one.
-///
-/// # Errors
-/// See [`MarkerError`].
 pub fn pending_recovery(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
     read(&data.recovery(), "recovery")
 }

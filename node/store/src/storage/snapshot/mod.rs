@@ -407,6 +407,7 @@ pub struct SnapshotStore {
     dir: PathBuf,
     cipher: Arc<dyn RowCipher>,
     current: Mutex<CurrentSnapshot>,
+    /// Allows one build at a time, because two builds of one snapshot would write the same file.
     building: Mutex<()>,
     is_cancelled: watch::Sender<bool>,
     /// True while only the header of the current snapshot has been read.

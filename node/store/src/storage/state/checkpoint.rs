@@ -11,10 +11,9 @@
 
 use super::meta::{FieldReader, META_BYTES};
 use super::{EngineKind, StateMeta, meta};
-use crate::storage::fs::{FsError, read_bounded, write_durably};
+use crate::storage::fs::{FsError, io_error, read_bounded, write_durably};
 use plantao_node_types::{ClusterId, NodeId};
 use std::fs::{File, OpenOptions};
-use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
@@ -101,8 +100,8 @@ impl CheckpointFile {
         let sequence = self.sequence.saturating_add(1);
         let slot = encode(sequence, &record);
         for offset in [0, SLOT_BYTES as u64] {
-            self.file.write_all_at(&slot, offset).map_err(failed("write", &self.path))?;
-            self.file.sync_all().map_err(failed("sync", &self.path))?;
+            self.file.write_all_at(&slot, offset).map_err(io_error("write", &self.path))?;
+            self.file.sync_all().map_err(io_error("sync", &self.path))?;
         }
         self.sequence = sequence;
         self.record = record;
@@ -110,12 +109,8 @@ impl CheckpointFile {
     }
 }
 
-fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
-    move |source| FsError::Io { operation, path: path.to_owned(), source }
-}
-
 fn open(path: &Path) -> Result<File, FsError> {
-    OpenOptions::new().read(true).write(true).open(path).map_err(failed("open", path))
+    OpenOptions::new().read(true).write(true).open(path).map_err(io_error("open", path))
 }
 
 fn encode(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {

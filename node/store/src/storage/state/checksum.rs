@@ -85,7 +85,7 @@ impl StoredRowsChecksum {
         Ok(())
     }
 
-    /// Adds all rows of another sum.
+    /// Adds the rows that another checksum covers.
     pub(crate) fn merge(&mut self, other: &Self) {
         self.sum = self.sum.wrapping_add(other.sum);
         self.history = self.history.wrapping_add(other.history);

@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 /// Bytes checked in one step. A write may wait for one step, which takes about a millisecond on an SSD.
 const STEP_BYTES: usize = 256 * 1024;
 
-/// The rows that the check has not reached.
+/// The history rows that the check has not reached.
 struct UncheckedHistory {
     instance: Arc<EngineInstance>,
     from: Vec<u8>,
@@ -53,7 +53,7 @@ impl HistoryCheck {
         }
     }
 
-    /// Call this before anything reads or writes the rows. All other rows of `instance` must be verified.
+    /// Starts the check. Call this before anything reads or writes the rows. All rows outside the history must be verified.
     pub(crate) fn begin(&self, instance: &Arc<EngineInstance>, cipher: &dyn RowCipher) -> Result<(), Error> {
         let recent = (self.schema.recent_audit_trail)(&EngineView { instance, cipher })
             .map_err(|_| Error::Damaged { prefix: self.schema.audit_trail_kind })?;

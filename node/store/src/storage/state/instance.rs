@@ -157,7 +157,8 @@ pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
 pub(crate) fn put_meta(
     batch: &mut RawBatch,
     cipher: &dyn RowCipher,
-    (state, checksum): (&StateMeta, &StoredRowsChecksum),
+    state: &StateMeta,
+    checksum: &StoredRowsChecksum,
     with_membership: bool,
 ) {
     checksum.put(batch, cipher, state);
@@ -172,10 +173,12 @@ pub(crate) fn put_meta(
 /// Reads the meta rows back.
 pub(crate) fn read_meta(raw: &dyn RawView, cipher: &dyn RowCipher) -> Result<StateMeta, Error> {
     let row = |key: &[u8]| {
-        let ciphertext = catch_panic("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: 0 })?;
-        cipher.decrypt(key, &ciphertext).map_err(|_| Error::Damaged { prefix: 0 })
+        let ciphertext =
+            catch_panic("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })?;
+        cipher.decrypt(key, &ciphertext).map_err(|_| Error::Damaged { prefix: keyspaces::META_PREFIX })
     };
-    meta::decode(&row(keyspaces::META)?, &row(keyspaces::MEMBERSHIP)?).ok_or(Error::Damaged { prefix: 0 })
+    meta::decode(&row(keyspaces::META)?, &row(keyspaces::MEMBERSHIP)?)
+        .ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })
 }
 
 /// Refuses a key outside the domain's range or an overlong value. No batch or snapshot may contain either.
@@ -218,7 +221,7 @@ fn fill_engine(
         return Err(Error::SnapshotMismatch);
     }
     let mut batch = RawBatch::new();
-    put_meta(&mut batch, cipher, (state, &checksum), true);
+    put_meta(&mut batch, cipher, state, &checksum, true);
     *instance.checksum() = checksum;
     catch_panic("write", || engine.write(batch))?;
     catch_panic("sync", || engine.sync())?;

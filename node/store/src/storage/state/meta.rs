@@ -65,7 +65,7 @@ pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
     is_valid.then_some(meta)
 }
 
-/// For `plantao_node::fuzzing`.
+/// Decodes a meta row and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
     Some(encode(&decode(bytes, membership)?))
 }

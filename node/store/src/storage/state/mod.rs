@@ -217,7 +217,7 @@ pub trait StateStore: View + Send + Sync {
     /// when its last reader ends.
     ///
     /// # Errors
-    /// [`Error::FreezeOverflow`] if too many rows change meanwhile, or `is_wanted` returns false. The rows are then unchanged.
+    /// [`Error::FreezeOverflow`] if too many rows change meanwhile, or `should_continue` returns false. The rows are then unchanged.
     fn rewrite(&self, should_continue: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
 
     /// Whether so many rows have changed that the engine needs a [`StateStore::rewrite`]. It reads file sizes from the disk.

@@ -9,7 +9,7 @@ pub struct RowDecryptError;
 /// Encrypts values at rest. Implementations bind the node, the cluster and the row key, so that a ciphertext that is moved to
 /// another row or another node fails to decrypt.
 pub trait RowCipher: Send + Sync {
-    /// Encrypts `plaintext` for `time_of_day_key`. Encrypting the same bytes twice gives different bytes.
+    /// Encrypts `plaintext` for `row_key`. Encrypting the same bytes twice gives different bytes.
     fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8>;
 
     /// Decrypts the output of [`RowCipher::encrypt`] for the same row key. Never panics, whatever the input.

@@ -3,11 +3,11 @@
 //!
 //! ```text
 //! freeze   note the last key of each key range: the view ignores later keys
-//! apply    save a row's old value at its first change, if the view has yet to read it; for a new row, save only a mark
-//! step     read the next rows, drop the marked ones, restore the old values, and forget what the view has passed
+//! apply    save a row's old value at its first change, if the view has yet to read it; for a new row, save only a digest of its key
+//! step     read the next rows, drop the new ones, restore the old values, and forget what the view has passed
 //! ```
 //! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy cluster
-//! adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only its mark.
+//! adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only that digest.
 
 use super::engine::RawView;
 use super::{Error, rows};
@@ -16,7 +16,7 @@ use crate::storage::state::row_cipher::RowCipher;
 use plantao_node_types::view::{Order, Row};
 use std::collections::{BTreeMap, HashSet};
 
-/// The size limit of one view's undo buffer, including keys and marks.
+/// The size limit of one view's undo buffer, including keys and digests.
 pub(super) const UNDO_BUFFER_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Rows read in one step. An apply may have to wait for one step.
 const STEP_ROWS: usize = 128;
@@ -34,7 +34,7 @@ pub(super) struct UndoBuffer {
     read_up_to: Vec<u8>,
     /// The old values of changed rows after `read_up_to`.
     old_values: BTreeMap<Box<[u8]>, Box<[u8]>>,
-    /// The marks of rows created since the freeze. A mark stays if its row is deleted before the view reaches it.
+    /// The key digests of rows created since the freeze. A digest stays if its row is deleted before the view reaches it.
     new: HashSet<KeyDigest>,
     used_bytes: usize,
     used_bytes_max: usize,

@@ -30,14 +30,14 @@ const WINDOWS: usize = 4 * 1024;
 /// The keys of one window without their common prefix. They share one allocation, because each booking rebuilds three windows.
 #[derive(Clone, PartialEq, Eq)]
 struct KeySuffixes {
-    /// The length of every tail, or 0 before the first is added.
+    /// The length of every suffix, or 0 before the first is added.
     suffix_bytes: usize,
     sorted: Arc<[u8]>,
 }
 
 impl KeySuffixes {
-    /// Returns `None` if the tails are too many or differ in length.
-    fn of<'a>(suffixes: impl IntoIterator<Item = &'a [u8]>) -> Option<Self> {
+    /// Returns `None` if the suffixes are too many or differ in length.
+    fn from_sorted<'a>(suffixes: impl IntoIterator<Item = &'a [u8]>) -> Option<Self> {
         let mut suffix_bytes = 0;
         let mut count = 0;
         let mut sorted = Vec::new();
@@ -56,7 +56,7 @@ impl KeySuffixes {
         self.sorted.chunks_exact(self.suffix_bytes.max(1))
     }
 
-    /// Returns a copy with `tail` added or removed, or `None` in the same cases as [`Self::of`].
+    /// Returns a copy with `suffix` added or removed, or `None` in the same cases as [`Self::from_sorted`].
     fn with_change(&self, suffix: &[u8], is_put: bool) -> Option<Self> {
         let (before, rest) =
             self.sorted.split_at(self.iter().take_while(|other| *other < suffix).count() * self.suffix_bytes);
@@ -115,7 +115,8 @@ impl WindowCache {
                     if found.iter().any(|(_, value)| !value.is_empty()) {
                         return None;
                     }
-                    let suffixes = KeySuffixes::of(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
+                    let suffixes =
+                        KeySuffixes::from_sorted(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
                     self.cached.insert(window.clone(), suffixes.clone());
                     suffixes
                 }

@@ -25,7 +25,7 @@ use std::ops::Range;
 pub(super) struct WriteBuffer {
     /// Indexed by the first byte of the key. Every entry reads kinds that seldom change, and finds their maps empty.
     kinds: Vec<KindBuffer>,
-    /// Lengths of the engine's values that the waiting rows replace.
+    /// Lengths of the engine's values that the buffered rows replace.
     replaced: BTreeMap<Vec<u8>, usize>,
     bytes: usize,
     /// Whether an entry was applied since the last flush, even one that changed no row.
@@ -41,6 +41,7 @@ struct KindBuffer {
     last_flushed: Changes,
     /// An upper bound on the engine's keys; `None` while it is not known.
     end: Option<Vec<u8>>,
+    /// The engine's highest key of this kind before the last flush. A higher key is absent unless this buffer has it.
     highest_key_before_flush: Option<Vec<u8>>,
 }
 
@@ -119,7 +120,8 @@ impl WriteBuffer {
         &self,
         raw: &dyn RawView,
         cipher: &dyn RowCipher,
-        (meta, checksum): (&StateMeta, &mut StoredRowsChecksum),
+        meta: &StateMeta,
+        checksum: &mut StoredRowsChecksum,
     ) -> Result<RawBatch, Error> {
         self.replaced.iter().try_for_each(|(key, length)| checksum.remove_row(raw, key, *length))?;
         let mut writes = RawBatch::with_capacity(self.kinds.iter().map(|kind| kind.rows.len()).sum::<usize>() + 3);
@@ -129,7 +131,7 @@ impl WriteBuffer {
             rows::put(&mut writes, cipher, key, value.as_deref(), old_length);
         }
         checksum.add_batch(&writes);
-        instance::put_meta(&mut writes, cipher, (meta, checksum), self.has_membership);
+        instance::put_meta(&mut writes, cipher, meta, checksum, self.has_membership);
         Ok(writes)
     }
 
@@ -222,7 +224,7 @@ mod tests {
                 }
                 // The first rounds give the engine existing rows, of which the buffer knows nothing.
                 if random.below(4) == 0 || round < 8 {
-                    let writes = waiting.encrypt_batch(&raw, &*cipher, (&StateMeta::default(), &mut checksum)).unwrap();
+                    let writes = waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap();
                     waiting.load_highest_keys(&raw).unwrap();
                     for (key, value) in writes {
                         match value {
@@ -256,7 +258,7 @@ mod tests {
             for key in model.rows().keys() {
                 waiting.buffer_change(key.clone(), None, model.get(key).unwrap().map(|value| value.len()));
             }
-            for (key, value) in waiting.encrypt_batch(&raw, &*cipher, (&StateMeta::default(), &mut checksum)).unwrap() {
+            for (key, value) in waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap() {
                 match value {
                     Some(value) => drop(raw.0.insert(key, value)),
                     None => drop(raw.0.remove(&key)),

@@ -21,7 +21,7 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// An error message lists at most this many ranges. A report lists all.
 const RANGES_SHOWN_MAX: usize = 8;
 
-/// Passes each intact record of the log in `directory` to `apply_effect`, in order. Returns the number of bytes outside such records.
+/// Passes each intact record of the log in `directory` to `on_effect`, in order. Returns the number of bytes outside such records.
 pub(super) fn read_record_effects(
     directory: &Path,
     cipher: &dyn PayloadCipher,

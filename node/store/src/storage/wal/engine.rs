@@ -108,7 +108,7 @@ impl LogEngine {
             log_cache_capacity: Some(ENGINE_CACHE_BYTES),
         };
         let log = raft_log::RaftLog::open(Arc::new(config))?;
-        let spans = spans(&log)?;
+        let spans = read_record_spans(&log)?;
         Ok(Self { log, spans, file_bytes: options.chunk_bytes })
     }
 
@@ -260,13 +260,13 @@ impl LogEngine {
 }
 
 /// Builds the map from entries to records. It reads the files sequentially, because the engine would read each record separately.
-fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpans> {
+fn read_record_spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpans> {
     let purged = log.log_state().purged().map(|position| position.record);
     let mut spans = RecordSpans::default();
     log.dump().write_with(|_, _, read| {
         let (_, record) = read?;
         let WALRecord::Action(RaftLogAction::Append(position, EntryRun { count, .. })) = record else { return Ok(()) };
-        match position.first(count) {
+        match position.first_entry_id(count) {
             _ if Some(position.record) <= purged => {}
             Some(first) if spans.accepts_next(first.index) => spans.add(first, position.end, position.record),
             None if count == 0 => spans.truncate_from(position.end),
@@ -309,7 +309,7 @@ pub(super) fn read_record(bytes: &[u8], cipher: &dyn PayloadCipher) -> Option<(R
             RecordEffect::TruncateAfter(position.last())
         }
         WALRecord::Action(RaftLogAction::Append(position, run)) => {
-            let first = position.first(run.count)?;
+            let first = position.first_entry_id(run.count)?;
             RecordEffect::Append { first, end: position.end, entries: run.decrypt(first, cipher).ok() }
         }
         // This is the engine's own truncation record, which we never write.

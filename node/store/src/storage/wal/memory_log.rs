@@ -29,9 +29,10 @@ pub(super) struct MemoryLog {
     cache: VecDeque<LogEntry>,
     cache_bytes: usize,
     cache_bytes_max: usize,
-    /// Entries below this index are synced in the current `epoch`.
+    /// Entries below this index are synced, as of the last truncation.
     synced_end: u64,
-    /// Counts truncations. A sync from an earlier epoch proves nothing about entries that were replaced since.
+    /// Each truncation raises this count. A sync that began before a truncation proves nothing about the entries that replaced
+    /// the truncated ones.
     epoch: u64,
 }
 
@@ -41,7 +42,7 @@ pub(super) enum ReadPlan {
     Nothing,
     /// These entries are in memory. More of the range may follow them.
     Cached(Vec<LogEntry>),
-    /// The entries are on disk. The plan is valid only while `epoch` is unchanged.
+    /// The entries are on disk. The plan is valid only until the next truncation.
     OnDisk { range: Range<u64>, epoch: u64 },
 }
 
@@ -115,7 +116,7 @@ impl MemoryLog {
         self.state.committed = self.state.committed.max(committed);
     }
 
-    /// Records that the entries below `end` that were queued in `epoch` are synced.
+    /// Records that the entries below `end` are synced, unless the log was truncated after they were queued.
     pub(super) fn note_synced(&mut self, epoch: u64, end: u64) {
         if epoch == self.epoch {
             self.synced_end = self.synced_end.max(end);

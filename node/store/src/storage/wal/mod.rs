@@ -29,6 +29,7 @@ use bytes::Bytes;
 use plantao_node_base::memory;
 use tokio::sync::{Semaphore, mpsc, watch};
 
+pub use self::record::{encode_run, reencode};
 use super::fs::{DataDir, create_dir_durably, sync_dir};
 use super::wal::payload_cipher::PayloadCipher;
 use super::wal::watermark::{LogIdentity, SyncedPosition, Watermark, WatermarkError};
@@ -293,7 +294,7 @@ impl Wal {
 
     /// Saves the vote; returns after the sync of the log and of the watermark.
     pub async fn save_vote(&self, ballot: StoredVote) -> Result<(), WalError> {
-        let (done, saved) = Completion::waiting();
+        let (done, saved) = Completion::with_receiver();
         self.enqueue(|memory_log| {
             memory_log.save_vote(ballot)?;
             Ok(WalJob::Vote { ballot, done })
@@ -329,7 +330,7 @@ impl Wal {
 
     /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
     pub async fn close_file(&self) -> Result<(), WalError> {
-        let (done, closed) = Completion::waiting();
+        let (done, closed) = Completion::with_receiver();
         self.enqueue(|_| Ok(WalJob::CloseFile { done })).await?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
@@ -429,7 +430,7 @@ impl Wal {
 
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
-        let (done, closed) = Completion::waiting();
+        let (done, closed) = Completion::with_receiver();
         self.0.jobs.send(WalJob::Close { done }).await.map_err(|_| self.stopped())?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
@@ -447,16 +448,6 @@ impl Wal {
     fn stopped(&self) -> WalError {
         self.0.shared.check().err().unwrap_or(WalError::Closed)
     }
-}
-
-/// For `plantao_node::fuzzing`: decodes `bytes` as a `RecordPosition`, a `StoredVote` and a `EntryRun`, and encodes each again.
-pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
-    record::reencode(bytes)
-}
-
-/// For `plantao_node::fuzzing`: encodes ciphertext as a `EntryRun`. The result is empty if the ciphertext is too long.
-pub fn encode_run(ciphertext: &[u8]) -> Vec<u8> {
-    record::run(ciphertext)
 }
 
 /// Opens the watermark and the engine, and runs every check that the log must pass before the node trusts it.

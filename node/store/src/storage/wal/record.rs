@@ -2,9 +2,9 @@
 //! index each entry separately (docs/decisions/storage.md).
 //!
 //! ```text
-//! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record
-//! run     'R' count u32 length u32 check u32 sealed[length]          its entries; a run of none truncates the log at `end`
-//! vote    'V' term u64 node u64 committed u8
+//! position 'P' record u64 term u64 leader u64 end u64                where the log ends with this record
+//! run      'R' count u32 length u32 check u32 sealed[length]         its entries; a run of none truncates the log at `end`
+//! vote     'V' term u64 node u64 committed u8
 //! sealed, decrypted: (length u32 | payload) for each entry
 //! ```
 //! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. Damage must
@@ -52,7 +52,7 @@ impl RecordPosition {
     }
 
     /// Returns the id of the first of the `count` entries that end here. `None` if `count` is zero or impossibly large.
-    pub(super) fn first(&self, count: u32) -> Option<EntryId> {
+    pub(super) fn first_entry_id(&self, count: u32) -> Option<EntryId> {
         let index = self.end.checked_sub(count.into())?;
         (count > 0).then_some(EntryId { term: self.term, node: self.node, index })
     }
@@ -160,7 +160,7 @@ impl RecordSlice {
 }
 
 /// For `plantao_node::fuzzing`: decodes a position, a vote and a run from the front of `bytes`, and encodes each again.
-pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
+pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
         let mut encoded = Vec::new();
         T::decode(bytes).ok()?.encode(&mut encoded).ok()?;
@@ -169,8 +169,8 @@ pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     [one::<RecordPosition>(bytes), one::<StoredVote>(bytes), one::<EntryRun>(bytes)]
 }
 
-/// For `plantao_node::fuzzing`.
-pub(super) fn run(ciphertext: &[u8]) -> Vec<u8> {
+/// For `plantao_node::fuzzing`: encodes ciphertext as an `EntryRun`. The result is empty if the ciphertext is too long.
+pub fn encode_run(ciphertext: &[u8]) -> Vec<u8> {
     let mut encoded = Vec::new();
     // Encoding fails before it writes anything, so an error gives an empty result.
     let _ = EntryRun { count: 1, ciphertext: Bytes::copy_from_slice(ciphertext) }.encode(&mut encoded);

@@ -126,7 +126,7 @@ impl Watermark {
         self.identity
     }
 
-    /// Returns the last written mark.
+    /// Returns the position that was written last.
     pub fn position(&self) -> SyncedPosition {
         self.position
     }

@@ -1,4 +1,5 @@
-//! The log's writer thread, and the thread that keeps the watermark close behind it.
+//! The log's writer thread, and the thread that keeps the watermark close behind it. The watermark is a separate file with the
+//! last synced entry and vote; it reveals a log that has lost entries.
 //!
 //! ```text
 //! append, vote, truncate, purge ──► queue ──► writer: encrypt ─► engine: one sync for all that queued up ─► callbacks
@@ -110,7 +111,14 @@ impl WalShared {
             return queue.send(job);
         };
         let committed = memory_log.state().committed;
+        // The engine's lock now keeps later jobs behind this one.
         drop(memory_log);
+        self.append_inline(engine, job, committed);
+    }
+
+    /// Writes an append job and the commit index on the caller's thread, and starts their sync.
+    fn append_inline(self: &Arc<Self>, engine: &mut LogEngine, job: WalJob, committed: Option<EntryId>) {
+        let entries = job.entries().unwrap_or_default();
         let written = match committed {
             Some(id) => engine.commit(id).map(drop),
             None => Ok(()),
@@ -119,13 +127,13 @@ impl WalShared {
         let mut group = SyncGroup::default();
         group.add_job(job);
         match written {
-            Ok(()) => self.sync(engine, group, |_| ()),
+            Ok(()) => self.start_sync(engine, group, |_| ()),
             Err(error) => drop(self.finish(group, Err(failed(error)))),
         }
     }
 
     /// Asks the engine's thread to sync the written records. That thread then calls the group's callbacks, and finally `then`.
-    fn sync(
+    fn start_sync(
         self: &Arc<Self>,
         engine: &mut LogEngine,
         group: SyncGroup,
@@ -145,10 +153,11 @@ impl WalShared {
         // After a failure, no later sync counts as a success, because earlier data may be lost.
         let outcome = self.check().and(synced).and_then(|mark| {
             self.watermark_writer.note(mark);
-            if group.vote {
-                self.watermark_writer.write()?;
+            // A node that forgot a vote could vote twice, so the watermark must have the vote before the caller learns of it.
+            if group.has_vote {
+                self.watermark_writer.write_pending()?;
             }
-            if let Some((epoch, end)) = group.appended {
+            if let Some(AppendEnd { epoch, end }) = group.appended {
                 self.memory_log().note_synced(epoch, end);
             }
             Ok(())
@@ -188,7 +197,7 @@ impl Completion {
         Self(Some(Box::new(callback)))
     }
 
-    pub(super) fn waiting() -> (Self, oneshot::Receiver<Result<(), WalError>>) {
+    pub(super) fn with_receiver() -> (Self, oneshot::Receiver<Result<(), WalError>>) {
         let (sender, receiver) = oneshot::channel();
         (Self::new(move |outcome| drop(sender.send(outcome))), receiver)
     }
@@ -208,6 +217,7 @@ impl Drop for Completion {
     }
 }
 
+/// A change that the memory log already has, and that the writer must make on disk.
 pub(super) enum WalJob {
     Append { entries: Vec<LogEntry>, epoch: u64, permit: OwnedSemaphorePermit, done: Completion },
     Vote { ballot: StoredVote, done: Completion },
@@ -234,7 +244,9 @@ pub(super) struct WatermarkWriter {
 #[derive(Default)]
 struct PendingWatermark {
     mark: SyncedPosition,
+    /// Whether the position has changed since the file was last written.
     dirty: bool,
+    /// Set when the log closes, to end the watermark's thread.
     closing: bool,
 }
 
@@ -261,8 +273,8 @@ impl WatermarkWriter {
         }
     }
 
-    /// Writes the pending mark, if it has changed.
-    fn write(&self) -> Result<(), WalError> {
+    /// Writes the pending position, if it has changed.
+    fn write_pending(&self) -> Result<(), WalError> {
         self.change(|_| ())
     }
 
@@ -294,7 +306,7 @@ impl WatermarkWriter {
         self.wake.notify_one();
     }
 
-    /// Writes the pending mark and the commit index at most `interval` after they change, until the log is closed.
+    /// Writes the pending position and the commit index at most `interval` after they change, until the log is closed.
     fn run_watermark_thread(&self, interval: Duration, shared: &WalShared) {
         // The last entries may be committed long after their sync. A node that restarts without a leader has only the stored
         // commit index.
@@ -313,7 +325,7 @@ impl WatermarkWriter {
             }
             let state = shared.memory_log().state();
             awaits_commit = state.committed.map(|id| id.index) < state.last.map(|id| id.index);
-            if let Err(error) = self.write().and_then(|()| shared.write_committed()) {
+            if let Err(error) = self.write_pending().and_then(|()| shared.write_committed()) {
                 shared.poison(&error);
                 return;
             }
@@ -321,6 +333,7 @@ impl WatermarkWriter {
     }
 }
 
+/// The thread that takes jobs from the queue, writes them in groups, and syncs each group once.
 pub(super) struct Writer {
     shared: Arc<WalShared>,
     jobs: mpsc::Receiver<WalJob>,
@@ -355,7 +368,7 @@ impl Writer {
         if watermark_thread.join().is_err() {
             tracing::error!("the watermark's thread panicked");
         }
-        let closed = self.shared.check().and_then(|()| self.shared.watermark_writer.write());
+        let closed = self.shared.check().and_then(|()| self.shared.watermark_writer.write_pending());
         if let Err(error) = &closed {
             self.shared.poison(error);
         }
@@ -382,7 +395,7 @@ impl Writer {
             }
             let written = self.shared.check().and_then(|()| {
                 let mut parts = batch.chunk_by(|job, next| job.entries().is_some() && next.entries().is_some());
-                parts.try_for_each(|jobs| self.write(jobs))
+                parts.try_for_each(|jobs| self.write_jobs(jobs))
             });
             let mut close = None;
             let mut group = SyncGroup::default();
@@ -390,7 +403,7 @@ impl Writer {
                 close = group.add_job(job).or(close);
             }
             let synced = match written {
-                Ok(()) => self.sync(group),
+                Ok(()) => self.sync_and_wait(group),
                 Err(error) => self.shared.finish(group, Err(error)),
             };
             // `finish` has already reported any error and poisoned the log, so later jobs fail too.
@@ -402,7 +415,7 @@ impl Writer {
     }
 
     /// Writes one job, or a series of consecutive appends, into the engine's buffers.
-    fn write(&self, jobs: &[WalJob]) -> Result<(), WalError> {
+    fn write_jobs(&self, jobs: &[WalJob]) -> Result<(), WalError> {
         match jobs {
             [WalJob::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
             [WalJob::Truncate { keep }] => {
@@ -421,7 +434,7 @@ impl Writer {
     }
 
     /// Syncs once for the whole group, and waits for the result. Jobs that arrive meanwhile share the next sync.
-    fn sync(&self, group: SyncGroup) -> Result<(), WalError> {
+    fn sync_and_wait(&self, group: SyncGroup) -> Result<(), WalError> {
         // The commit index is only a hint, so it joins this sync instead of causing a sync or a wake-up of its own.
         let committed = self.shared.memory_log().state().committed;
         let (sender, outcome) = sync_channel(1);
@@ -429,7 +442,7 @@ impl Writer {
             if let Some(id) = committed {
                 engine.commit(id)?;
             }
-            self.shared.sync(engine, group, move |outcome| drop(sender.send(outcome)));
+            self.shared.start_sync(engine, group, move |outcome| drop(sender.send(outcome)));
             Ok(())
         })?;
         outcome.recv().unwrap_or(Err(WalError::Closed))
@@ -441,9 +454,16 @@ impl Writer {
 struct SyncGroup {
     jobs: usize,
     waiting: Vec<(Completion, Option<OwnedSemaphorePermit>)>,
-    vote: bool,
-    /// The epoch of the last append and the index after it. `None` if the log was truncated since.
-    appended: Option<(u64, u64)>,
+    has_vote: bool,
+    /// `None` if the group has no append, or if a truncation follows its last append.
+    appended: Option<AppendEnd>,
+}
+
+/// The index after an append, and how often the log had been truncated when the append was queued.
+#[derive(Clone, Copy)]
+struct AppendEnd {
+    epoch: u64,
+    end: u64,
 }
 
 impl SyncGroup {
@@ -453,11 +473,12 @@ impl SyncGroup {
         self.jobs += usize::from(!matches!(job, WalJob::Close { .. }));
         match job {
             WalJob::Append { entries, epoch, permit, done } => {
-                self.appended = entries.last().map(|last| (epoch, last.id.index + 1)).or(self.appended);
+                self.appended =
+                    entries.last().map(|last| AppendEnd { epoch, end: last.id.index + 1 }).or(self.appended);
                 self.waiting.push((done, Some(permit)));
             }
             WalJob::Vote { done, .. } => {
-                self.vote = true;
+                self.has_vote = true;
                 self.waiting.push((done, None));
             }
             WalJob::Truncate { .. } => self.appended = None,

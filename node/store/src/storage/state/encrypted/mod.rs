@@ -3,12 +3,14 @@
 //! directory. It names no engine.
 //!
 //! ```text
-//! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
-//!                        ─► live (rows + meta of one index) ─► the check of the history
+//! locks, in this order:  generation_lock ─► checkpoint_lock ─► apply_lock ─► checkpoint_file
+//!                        ─► live (rows + meta of one index) ─► the history check
 //! ```
-//! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it
-//! buffers its rows or flushes the buffer. So no reader sees half a batch, or the head of a long row with the parts of another
-//! version.
+//! Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the buffer. So no
+//! reader sees half a batch, or the head of a long row with the parts of another version.
+//!
+//! The *history* is the audit trail and the other never-overwritten kinds of rows that the schema names. A start may leave these
+//! rows unchecked, and `history_check.rs` then verifies them while the node works.
 //!
 //! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader calls the engine, or waits long
 //! for `live`, only inside `may_block`, and `meta` can be read without locking `live`.
@@ -29,6 +31,7 @@ use super::{
     StateMeta, StateStore, digest, instance, rows,
 };
 use crate::storage::fs::write_durably;
+use crate::storage::keyspaces::META_PREFIX;
 use crate::storage::state::checkpoint::{CheckpointFile, CheckpointRecord};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
@@ -74,16 +77,23 @@ impl StoreHealth {
     fn poison_if_fatal<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result
             && error.is_fatal()
-            && !self.is_poisoned.swap(true, Ordering::AcqRel)
-            && matches!(error, Error::Panicked { .. } | Error::Damaged { .. })
         {
-            // Best effort: without the DISTRUST file, the next start still verifies every row.
-            let _ = write_durably(&self.distrust_marker, b"");
+            self.mark_poisoned(error);
         }
         result
     }
+
+    /// Stops the store. If the first fault is a panic or a damaged row, the next start also rebuilds the state.
+    fn mark_poisoned(&self, error: &Error) {
+        let was_poisoned = self.is_poisoned.swap(true, Ordering::AcqRel);
+        if !was_poisoned && matches!(error, Error::Panicked { .. } | Error::Damaged { .. }) {
+            // Best effort: without the DISTRUST file, the next start still verifies every row.
+            let _ = write_durably(&self.distrust_marker, b"");
+        }
+    }
 }
 
+/// The rows and the meta at the applied index.
 struct LiveState {
     instance: Arc<EngineInstance>,
     meta: Arc<StateMeta>,
@@ -115,6 +125,21 @@ struct PreparedBatch {
     has_membership: bool,
 }
 
+/// The result of looking for a row without reading the engine.
+enum MemoryLookup {
+    /// The row's current value, or `None` if the row does not exist.
+    Hit(Option<Vec<u8>>),
+    /// Only the engine knows.
+    Miss,
+}
+
+/// An open engine, the meta that its rows must match, and the state of their verification.
+pub(crate) struct OpenedEngine {
+    pub(crate) instance: Arc<EngineInstance>,
+    pub(crate) meta: StateMeta,
+    pub(crate) verification: RowsVerification,
+}
+
 /// The [`StateStore`] on top of an engine.
 pub(crate) struct EncryptedState {
     dir: PathBuf,
@@ -125,7 +150,9 @@ pub(crate) struct EncryptedState {
     poison: Arc<StoreHealth>,
     /// Held while the next directory is filled, by an installation or a rewrite.
     generations: Mutex<()>,
+    /// Allows one checkpoint at a time. A second one waits here, and not while it holds `apply_lock`, so applies continue.
     checkpoints: Mutex<()>,
+    /// Allows one writer at a time, so that the old values which a batch has read stay current until it is stored.
     applies: Mutex<()>,
     checkpoint: Mutex<CheckpointFile>,
     live: Arc<RwLock<LiveState>>,
@@ -149,7 +176,7 @@ impl EncryptedState {
         schema: &'static RowSchema,
         open: EngineOpener,
         checkpoint: CheckpointFile,
-        (instance, meta, verification): (Arc<EngineInstance>, StateMeta, RowsVerification),
+        OpenedEngine { instance, meta, verification }: OpenedEngine,
     ) -> Self {
         Self {
             dir: dir.to_owned(),
@@ -193,7 +220,11 @@ impl EncryptedState {
         *self.published.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
     }
 
-    fn live(&self) -> (Arc<EngineInstance>, Arc<StateMeta>) {
+    fn live_instance(&self) -> Arc<EngineInstance> {
+        Arc::clone(&self.read_live().instance)
+    }
+
+    fn instance_and_meta(&self) -> (Arc<EngineInstance>, Arc<StateMeta>) {
         let live = self.read_live();
         (Arc::clone(&live.instance), Arc::clone(&live.meta))
     }
@@ -231,7 +262,7 @@ impl EncryptedState {
                 continue;
             }
             if let Some(old) = &old {
-                next.rows = next.rows.checked_sub(1).ok_or(Error::Damaged { prefix: 0 })?;
+                next.rows = next.rows.checked_sub(1).ok_or(Error::Damaged { prefix: META_PREFIX })?;
                 digest::remove(&mut next.content, &key, old);
             }
             if let Some(value) = &value {
@@ -247,25 +278,51 @@ impl EncryptedState {
 
     /// Returns the current value of a row, from memory if possible.
     fn current_value(&self, live: &LiveState, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        if let Some(known) = self.value_in_memory(live, key) {
-            return Ok(known);
+        if let MemoryLookup::Hit(value) = self.look_up_in_memory(live, key) {
+            return Ok(value);
         }
         // A row cannot exist without its owner. This saves the lookups of all index rows of a new owner.
-        if (self.schema.owner_key)(key).is_some_and(|owner| self.value_in_memory(live, &owner) == Some(None)) {
+        if let Some(owner) = (self.schema.owner_key)(key)
+            && let MemoryLookup::Hit(None) = self.look_up_in_memory(live, &owner)
+        {
             return Ok(None);
         }
         rows::get(live.instance.engine(), &*self.cipher, key)
     }
 
-    /// Looks up a row in memory. Returns `Some(None)` if the row is absent, and `None` if only the engine knows.
-    fn value_in_memory(&self, live: &LiveState, key: &[u8]) -> Option<Option<Vec<u8>>> {
+    /// Looks up a row in the write buffer, which has the newest values, and then in the cache.
+    fn look_up_in_memory(&self, live: &LiveState, key: &[u8]) -> MemoryLookup {
         match live.write_buffer.get(key) {
-            Some(known) => Some(known.map(<[u8]>::to_vec)),
-            None => self.cache.get(key),
+            Some(value) => MemoryLookup::Hit(value.map(<[u8]>::to_vec)),
+            None => self.cache.get(key).map_or(MemoryLookup::Miss, MemoryLookup::Hit),
         }
     }
 
-    /// Writes the buffered rows to the engine. The caller holds `applies`.
+    /// Makes a batch visible to readers in one step, and saves the old values for the frozen views. Returns whether the write
+    /// buffer is full. The caller holds `apply_lock`.
+    fn buffer_batch(&self, PreparedBatch { changes, next, has_membership }: PreparedBatch) -> bool {
+        let mut live = self.live.write();
+        live.views.retain(|view| view.strong_count() > 0);
+        for view in live.views.iter().filter_map(Weak::upgrade) {
+            let mut view = view.lock().unwrap_or_else(PoisonError::into_inner);
+            changes.iter().for_each(|RowChange { key, old, .. }| view.save_old_value(key, old.as_deref()));
+        }
+        if !planted(Bug::WindowCacheStale) {
+            self.windows.write(changes.iter().map(|RowChange { key, value, .. }| (key, value)));
+        }
+        if let Some(changed) = &mut live.changed {
+            changed.extend(changes.iter().map(|change| change.key.clone()));
+        }
+        for RowChange { key, value, old } in changes {
+            live.write_buffer.buffer_change(key, value, old.map(|old| old.len()));
+        }
+        live.write_buffer.note_meta_change(has_membership);
+        live.meta = Arc::new(next);
+        self.publish(&live.meta);
+        live.write_buffer.bytes() >= live.instance.engine().write_buffer_bytes_max()
+    }
+
+    /// Writes the buffered rows to the engine. The caller holds `apply_lock`.
     fn flush_write_buffer(&self) -> Result<(), Error> {
         let writes = {
             let live = self.live.read();
@@ -275,7 +332,8 @@ impl EncryptedState {
             self.poison.poison_if_fatal(live.write_buffer.encrypt_batch(
                 live.instance.engine(),
                 &*self.cipher,
-                (&live.meta, &mut live.instance.checksum()),
+                &live.meta,
+                &mut live.instance.checksum(),
             ))?
         };
         let mut live = self.live.write();
@@ -297,7 +355,7 @@ impl EncryptedState {
     fn replace_all_rows(&self, meta: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
         let _generations = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
         let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
-        let (_, current) = self.live();
+        let (_, current) = self.instance_and_meta();
         let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
         if index(&current) > index(meta) {
             return Err(Error::OutOfOrder {
@@ -315,14 +373,14 @@ impl EncryptedState {
         EngineInstance::create(&self.open, self.kind, dir, &*self.cipher, self.schema)
     }
 
-    /// The caller holds `generations`.
+    /// Returns the number and the path of the next engine directory. The caller holds `generation_lock`.
     fn next_generation(&self) -> (u64, PathBuf) {
         let current = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().generation;
         let next = current.saturating_add(1);
         (next, instance::generation_dir(&self.dir, next))
     }
 
-    /// Switches the state to a new directory that is already synced. The caller holds `generations` and `applies`.
+    /// Switches the state to a new directory that is already synced. The caller holds `generation_lock` and `apply_lock`.
     fn switch_generation(&self, generation: u64, instance: EngineInstance, meta: &StateMeta) -> Result<(), Error> {
         // This write is the commit point: a start before it opens the old directory, and a start after it the new one.
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
@@ -345,37 +403,16 @@ impl EncryptedState {
 impl StateStore for EncryptedState {
     fn apply(&self, batch: StateBatch) -> Result<(), Error> {
         self.poison.check()?;
+        // The history check sums the stored history rows, so none may be deleted before it has ended.
         if batch.changes.iter().any(|(key, value)| value.is_none() && self.schema.is_history(key)) {
             self.check_history()?;
         }
         let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_torn = planted(Bug::BatchTorn) && batch.applied.index.is_multiple_of(64);
+        let index = batch.applied.index;
         let prepared = self.prepare(&self.live.read(), batch);
-        let PreparedBatch { mut changes, next, has_membership } = self.poison.poison_if_fatal(prepared)?;
-        if is_torn {
-            changes.truncate(changes.len().saturating_sub(1));
-        }
-        let is_full = {
-            let mut live = self.live.write();
-            live.views.retain(|view| view.strong_count() > 0);
-            for view in live.views.iter().filter_map(Weak::upgrade) {
-                let mut view = view.lock().unwrap_or_else(PoisonError::into_inner);
-                changes.iter().for_each(|RowChange { key, old, .. }| view.save_old_value(key, old.as_deref()));
-            }
-            if !planted(Bug::WindowCacheStale) {
-                self.windows.write(changes.iter().map(|RowChange { key, value, .. }| (key, value)));
-            }
-            if let Some(changed) = &mut live.changed {
-                changed.extend(changes.iter().map(|change| change.key.clone()));
-            }
-            for RowChange { key, value, old } in changes {
-                live.write_buffer.buffer_change(key, value, old.map(|old| old.len()));
-            }
-            live.write_buffer.note_meta_change(has_membership);
-            live.meta = Arc::new(next);
-            self.publish(&live.meta);
-            live.write_buffer.bytes() >= live.instance.engine().write_buffer_bytes_max()
-        };
+        let mut prepared = self.poison.poison_if_fatal(prepared)?;
+        tear_batch_if_planted(index, &mut prepared.changes);
+        let is_full = self.buffer_batch(prepared);
         if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
 
@@ -407,7 +444,7 @@ impl StateStore for EncryptedState {
         let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
-        let (instance, meta) = self.live();
+        let (instance, meta) = self.instance_and_meta();
         drop(applies);
         if !planted(Bug::CheckpointUnsynced) {
             self.poison.poison_if_fatal(catch_panic("sync", || instance.engine().sync()))?;
@@ -426,7 +463,7 @@ impl StateStore for EncryptedState {
         // Block applies until the view is registered, or its undo buffer would miss a change.
         let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
-        let (instance, meta) = self.live();
+        let (instance, meta) = self.instance_and_meta();
         let undo_buffer =
             self.poison.poison_if_fatal(UndoBuffer::begin(instance.engine(), &*self.cipher, UNDO_BUFFER_BYTES_MAX))?;
         let undo_buffer = Arc::new(Mutex::new(undo_buffer));
@@ -448,13 +485,20 @@ impl StateStore for EncryptedState {
     }
 
     fn needs_rewrite(&self) -> bool {
-        self.poison.check().is_ok() && self.live().0.engine().needs_rewrite()
+        self.poison.check().is_ok() && self.live_instance().engine().needs_rewrite()
     }
 
     fn health(&self) -> Result<(), Error> {
         self.poison.check()?;
-        let (instance, _) = self.live();
+        let instance = self.live_instance();
         self.poison.poison_if_fatal(catch_panic("work", || instance.engine().health()))
+    }
+}
+
+/// The planted bug `BatchTorn`: drops the last change of some batches.
+fn tear_batch_if_planted(index: u64, changes: &mut Vec<RowChange>) {
+    if planted(Bug::BatchTorn) && index.is_multiple_of(64) {
+        changes.pop();
     }
 }
 
@@ -467,6 +511,7 @@ impl Drop for EncryptedState {
     }
 }
 
+/// A view of all rows at one index. It reads the engine, and undoes the changes that were made since the freeze.
 struct FrozenState {
     undo_buffer: Arc<Mutex<UndoBuffer>>,
     /// Held shared during each step, so that no apply writes meanwhile.
@@ -475,12 +520,12 @@ struct FrozenState {
     meta: Arc<StateMeta>,
     cipher: Arc<dyn RowCipher>,
     poison: Arc<StoreHealth>,
-    /// Rows that the last step has read and `part` has not returned yet.
+    /// Rows that the last step has read and `next_part` has not returned yet.
     read_ahead: VecDeque<Row>,
 }
 
 impl FrozenState {
-    fn next(&mut self) -> Result<Option<Row>, Error> {
+    fn next_row(&mut self) -> Result<Option<Row>, Error> {
         if self.read_ahead.is_empty() {
             self.poison.check_history()?;
             let _live = self.live.read();
@@ -501,7 +546,7 @@ impl FrozenView for FrozenState {
         let mut rows = Vec::new();
         let mut bytes = 0_usize;
         while bytes < bytes_max || rows.is_empty() {
-            let Some((key, value)) = self.next()? else { break };
+            let Some((key, value)) = self.next_row()? else { break };
             bytes = bytes.saturating_add(key.len() + value.len());
             rows.push((key, value));
         }
@@ -513,7 +558,7 @@ impl FrozenView for FrozenState {
     }
 
     fn report_mismatch(&self) {
-        let _ = self.poison.poison_if_fatal::<()>(Err(Error::Damaged { prefix: 0 }));
+        self.poison.mark_poisoned(&Error::Damaged { prefix: META_PREFIX });
     }
 }
 

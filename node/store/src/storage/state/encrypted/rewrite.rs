@@ -49,14 +49,14 @@ impl EncryptedState {
         catch_panic("sync", || instance.engine().sync())?;
 
         // Closing the old engine and deleting its files takes long, so this handle outlives the lock.
-        let (old, _) = self.live();
+        let old = self.live_instance();
         let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         // Frozen views of the old directory expect their rows in its engine.
         self.flush_write_buffer()?;
         self.copy_changed(&instance)?;
         let meta = self.meta();
         let mut batch = RawBatch::new();
-        instance::put_meta(&mut batch, &*self.cipher, (&meta, &instance.checksum()), true);
+        instance::put_meta(&mut batch, &*self.cipher, &meta, &instance.checksum(), true);
         catch_panic("write", || instance.engine().write(batch))?;
         catch_panic("sync", || instance.engine().sync())?;
         self.switch_generation(generation, instance, &meta)?;

@@ -1,6 +1,6 @@
 //! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
 
-use super::{EncryptedState, LiveState};
+use super::{EncryptedState, LiveState, MemoryLookup};
 use crate::storage::state::rows::{self, view_fault};
 use plantao_node_base::work::may_block;
 use plantao_node_types::view::{Order, Row, range_over};
@@ -65,8 +65,8 @@ impl View for LockedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         let Self { live, store } = *self;
         store.poison.check().map_err(view_fault)?;
-        if let Some(known) = store.value_in_memory(live, key) {
-            return Ok(known);
+        if let MemoryLookup::Hit(value) = store.look_up_in_memory(live, key) {
+            return Ok(value);
         }
         let value = may_block(|| rows::get(live.instance.engine(), &*store.cipher, key));
         let value = store.poison.poison_if_fatal(value).map_err(view_fault)?;

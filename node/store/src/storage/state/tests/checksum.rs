@@ -5,7 +5,7 @@ use crate::storage::keyspaces::CHECKSUM;
 use crate::storage::open_state::RebuildReason;
 use crate::storage::state::encrypted::FrozenRows;
 use crate::storage::state::instance::default_engine_opener;
-use crate::storage::state::row_cipher::{RowCipher, RowDecryptError as SealError};
+use crate::storage::state::row_cipher::{RowCipher, RowDecryptError};
 use std::sync::atomic::AtomicU64;
 
 /// The store's own rows: the meta, the membership and the checksum.
@@ -18,7 +18,7 @@ impl RowCipher for CountingCipher {
         self.0.encrypt(row_key, plaintext)
     }
 
-    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, SealError> {
+    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, RowDecryptError> {
         self.1.fetch_add(1, Ordering::Relaxed);
         self.0.decrypt(row_key, ciphertext)
     }

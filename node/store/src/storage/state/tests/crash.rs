@@ -13,7 +13,7 @@ fn nth(n: u64) -> Changes {
 
 /// The child process that the next test kills. Not a test by itself.
 #[test]
-fn child() {
+fn child_process_that_applies_until_killed() {
     let Some(root) = std::env::var_os(CHILD) else { return };
     let root = PathBuf::from(root);
     let kind = if root.ends_with("sled") { EngineKind::Sled } else { EngineKind::Fjall };
@@ -48,7 +48,11 @@ fn after_each_kill_the_state_is_a_prefix_not_behind_the_checkpoint() {
         let mut durable = 0;
         for round in 0..12 {
             let mut process = Command::new(std::env::current_exe().unwrap())
-                .args(["--exact", "storage::state::tests::crash::child", "--nocapture"])
+                .args([
+                    "--exact",
+                    "storage::state::tests::crash::child_process_that_applies_until_killed",
+                    "--nocapture",
+                ])
                 .env(CHILD, &root)
                 .stdout(Stdio::piped())
                 .spawn()

@@ -16,7 +16,7 @@ const CHILD_ENGINE: &str = "PLANTAO_TEST_DAMAGED_ENGINE";
 
 /// A child process that opens the state and may abort. Not a test by itself.
 #[test]
-fn child() {
+fn child_process_that_opens_a_damaged_state() {
     let Some(root) = std::env::var_os(CHILD) else { return };
     let is_sled = std::env::var(CHILD_ENGINE).is_ok_and(|kind| kind == "Sled");
     let storage = TestStorage::new(Path::new(&root), if is_sled { EngineKind::Sled } else { EngineKind::Fjall });
@@ -28,7 +28,7 @@ fn child() {
 fn count_aborted_starts(root: &Path, kind: EngineKind) -> usize {
     let dies = |_: &usize| {
         let process = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "storage::state::tests::damage::child"])
+            .args(["--exact", "storage::state::tests::damage::child_process_that_opens_a_damaged_state"])
             .env(CHILD, root)
             .env(CHILD_ENGINE, format!("{kind:?}"))
             .stdout(Stdio::null())
