@@ -21,6 +21,9 @@ use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
+/// The client waits this much longer than an attempt's gRPC timeout, so that the channel's own timer usually fires first.
+const TIMEOUT_MARGIN: Duration = Duration::from_millis(100);
+
 /// Whether and where to retry after an error status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum RetryDecision {
@@ -44,14 +47,14 @@ fn classify(code: Code, intent: CallKind, not_done: bool) -> RetryDecision {
     }
 }
 
-/// Retries `call` until a response, a final status, or the deadline `until`. `call` gets a channel and the attempt's timeout.
+/// Retries `send` until a response, a final status, or the deadline `until`. `send` gets a channel and the attempt's timeout.
 ///
 /// Dropping the future leaves nothing running in the client, but a write may still be applied.
 pub(crate) async fn call<T, F, Fut>(
     cluster: &Cluster,
     intent: CallKind,
     until: Instant,
-    call: F,
+    send: F,
 ) -> Result<RetriedResponse<T>, Error>
 where
     F: Fn(Channel, Duration) -> Fut,
@@ -64,39 +67,23 @@ where
         let may_be_applied_elsewhere = AtomicBool::new(false);
         let attempt = |channel| {
             // Box the future at once: it has several kilobytes, and each enclosing future would copy it.
-            let called = Box::pin(call(channel, timeout));
+            let called = Box::pin(send(channel, timeout));
             // The channel's own timer starts after connecting. This timeout covers both connecting and the call.
-            let bounded = tokio::time::timeout(timeout + Duration::from_millis(100), called);
+            let bounded = tokio::time::timeout(timeout + TIMEOUT_MARGIN, called);
             async {
                 bounded.await.unwrap_or_else(|_| {
                     Err(localized_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))
                 })
             }
         };
-        let elsewhere = async {
-            Watchdog::new(cluster).missed_check(cluster, at).await;
-            for other in cluster.others(at) {
-                let was_in_doubt = may_be_applied_elsewhere.swap(true, Ordering::Relaxed);
-                match attempt(cluster.endpoint(other).channel(cluster.connection_index())).await {
-                    Err(status)
-                        if matches!(
-                            classify(status.code(), intent, false),
-                            RetryDecision::Retry | RetryDecision::OtherNode
-                        ) =>
-                    {
-                        may_be_applied_elsewhere.store(was_in_doubt || !certainly_not_done(&status), Ordering::Relaxed);
-                    }
-                    ended => return Some((other, ended)),
-                }
-            }
-            None
-        };
+        let hedged_attempt = hedge_on_other_endpoints(cluster, intent, at, &may_be_applied_elsewhere, &attempt);
         let ended = tokio::select! {
             biased;
             ended = attempt(channel) => ended,
-            Some((other, ended)) = elsewhere => {
+            Some((other, ended)) = hedged_attempt => {
                 cluster.switch_endpoint(at, other);
-                (tries.at, tries.attempts) = (other, tries.attempts.saturating_add(1));
+                tries.at = other;
+                tries.attempts = tries.attempts.saturating_add(1);
                 ended
             }
         };
@@ -106,6 +93,37 @@ where
             Err(status) => tokio::time::sleep(tries.on_failure(status)?).await,
         }
     }
+}
+
+/// Makes a hedged request: once the endpoint `at` stops responding, tries each other endpoint while the first attempt stays open.
+/// Returns the first response or final status, with the index of its endpoint. Sets `may_be_applied` if an attempt is in doubt.
+async fn hedge_on_other_endpoints<T, Fut>(
+    cluster: &Cluster,
+    intent: CallKind,
+    at: usize,
+    may_be_applied: &AtomicBool,
+    attempt: impl Fn(Channel) -> Fut,
+) -> Option<(usize, Result<Response<T>, Status>)>
+where
+    Fut: Future<Output = Result<Response<T>, Status>>,
+{
+    Watchdog::new(cluster).missed_check(cluster, at).await;
+    for other in cluster.others(at) {
+        // Set the flag before sending, because the caller's `select!` may drop this attempt in flight.
+        let was_in_doubt = may_be_applied.swap(true, Ordering::Relaxed);
+        match attempt(cluster.endpoint(other).channel(cluster.connection_index())).await {
+            Err(status) if is_retryable(status.code(), intent) => {
+                may_be_applied.store(was_in_doubt || !certainly_not_done(&status), Ordering::Relaxed);
+            }
+            ended => return Some((other, ended)),
+        }
+    }
+    None
+}
+
+/// Whether another attempt may succeed. `had_no_effect` only chooses between the two kinds of retry, so its value is irrelevant.
+fn is_retryable(code: Code, intent: CallKind) -> bool {
+    matches!(classify(code, intent, false), RetryDecision::Retry | RetryDecision::OtherNode)
 }
 
 /// The retry state of one call. It is not generic over the message, so it is compiled once and not for each rpc.
@@ -141,7 +159,7 @@ impl<'a> RetryState<'a> {
         }
     }
 
-    /// Starts the next try, and returns its channel and its timeout.
+    /// Starts the next attempt, and returns its channel and its timeout.
     fn begin(&mut self) -> (Channel, Duration) {
         self.attempts = self.attempts.saturating_add(1);
         self.at = self.cluster.current();
@@ -165,7 +183,7 @@ impl<'a> RetryState<'a> {
         }
     }
 
-    /// Returns the pause before the next try, or the error that ends the call.
+    /// Returns the pause before the next attempt, or the error that ends the call.
     fn on_failure(&mut self, status: Status) -> Result<Duration, Error> {
         let Self { cluster, intent, at, .. } = *self;
         let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
@@ -181,6 +199,7 @@ impl<'a> RetryState<'a> {
         if verdict == RetryDecision::Retry && last.code.is_some() {
             self.best_error = Some(last.clone());
         } else {
+            // This endpoint now fails in another way, so the reason that it gave earlier is out of date.
             self.best_error.take_if(|earlier| earlier.endpoint == last.endpoint);
         }
         match verdict {

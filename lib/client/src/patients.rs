@@ -12,7 +12,7 @@ pub fn displayed_demographics(patient: &Patient) -> Demographics {
     }
 }
 
-/// The social name, or else the civil one.
+/// Returns the patient's preferred name (*nome social*), or else the legal name.
 #[must_use]
 pub fn display_name(who: &Demographics) -> &str {
     who.social_name.as_deref().filter(|name| !name.is_empty()).unwrap_or(&who.name)

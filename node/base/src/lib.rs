@@ -1,4 +1,4 @@
-//! The lowest layer of the node: clock, entropy, tasks and threads, and the forms in which components declare their settings.
+//! The lowest layer of the node: clock, entropy, tasks and threads, and the means by which components declare their settings.
 //!
 //! Nothing here knows about the log, networking or patients.
 

@@ -4,9 +4,9 @@
 //! spawn(future)          one future ─► a task
 //! blocking(f)            one piece of work ─► tokio's blocking threads
 //! may_block(f)           a call that is usually quick ─► this thread, while another one takes over its other tasks
-//! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
+//! QueueWorker::start     everything of one queue, in order ─► a thread of its own
 //! ```
-//! A simulation has one thread and its own clock. There both forms run inline as tasks
+//! A simulation has one thread and its own clock. There all of these run inline as tasks
 //! (`plantao_net::system::work::run_inline`) and take no time.
 
 use futures_util::FutureExt as _;

@@ -108,7 +108,7 @@ pub struct ClusterSigningKeys {
     pub after: Tag,
 }
 
-/// A unit that holds both root keys puts the new one into use. Each key here is wrapped under the new epoch.
+/// The command with which a unit that holds both root keys puts the new one into use. Its keys are wrapped under the new epoch.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SwitchKeys {
     /// The id of the new root key, which identifies the rotation.

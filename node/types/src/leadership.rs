@@ -6,7 +6,7 @@ use minicbor::{Decode, Encode};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum LeaderChangeCause {
-    /// The previous leader stopped answering.
+    /// An automatic failover: the previous leader stopped answering.
     #[n(0)]
     Silence,
     /// The new leader had not heard from any leader since it started.
@@ -33,7 +33,7 @@ pub enum LeaderChangeCause {
     /// The leader's clock disagreed with a majority.
     #[n(8)]
     Clock,
-    /// An operator's failover.
+    /// An operator forced an election. An automatic failover is `Silence`.
     #[n(9)]
     Failover,
 }

@@ -78,9 +78,9 @@ impl Cluster {
         self.put_image_with(image, source, &PutOptions::default(), on_progress).await
     }
 
-    /// Uploads an image and reports progress to `tell`. Returns once the image is durable on two sites and committed. After an
-    /// interruption the upload resumes on any node. A new call with the same ids also resumes the upload, or finds the image
-    /// already stored. At most three chunks are in memory.
+    /// Uploads an image and reports progress to `on_progress`. Returns once the image is durable on two sites and committed.
+    /// After an interruption the upload resumes on any node. A new call with the same ids also resumes the upload, or finds the
+    /// image already stored. At most three chunks are in memory.
     ///
     /// If the client accepts provisional work, the file may only be in an outbox, as `Image::provisional` shows.
     ///

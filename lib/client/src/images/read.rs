@@ -121,8 +121,8 @@ impl Cluster {
     }
 
     /// Downloads an image, or a range of it, into `directory`, under the name that `name` returns. The file gets that name only
-    /// when it is complete, verified and synced; until then it is hidden, and an error deletes it. `tell` receives the number of
-    /// bytes downloaded.
+    /// when it is complete, verified and synced; until then it is hidden, and an error deletes it. `on_progress` receives the
+    /// number of bytes downloaded.
     ///
     /// # Errors
     /// See [`ReadError`]; a file that is there already is a [`ReadError::Sink`] with `AlreadyExists`.

@@ -44,7 +44,8 @@ pub const LINEARIZABLE: v1::ReadOptions =
 /// Options for a read of the node's local state, however stale.
 pub const LOCAL: v1::ReadOptions = v1::ReadOptions { consistency: v1::Consistency::Local as i32, ..FRESHEST };
 
-/// Like [`LINEARIZABLE`], but if the client accepts provisional work, a node with such work reads its provisional state.
+/// Options that leave the consistency unspecified, which a node treats as [`LINEARIZABLE`]. The exception is a client that
+/// accepts provisional work: for that client, a node with such work reads its provisional state.
 pub const FRESHEST: v1::ReadOptions =
     v1::ReadOptions { consistency: v1::Consistency::Unspecified as i32, staleness_ms_max: 0, index_min: 0 };
 
@@ -108,8 +109,9 @@ impl Cluster {
         Box::pin(async move {
             let call = &call;
             let write = |header: v1::RequestHeader| async move {
-                let extra = self.write_with_response(&header, call(header.clone()), |answer| (outcome(answer), ()));
-                Ok(extra.await?.0)
+                let response = self.write_with_response(&header, call(header.clone()), |answer| (outcome(answer), ()));
+                let (confirmation, ()) = response.await?;
+                Ok(confirmation)
             };
             match given {
                 Some(header) => write(header).await,
@@ -185,7 +187,7 @@ impl Cluster {
         Ok(self.open_stream(call).await?.1)
     }
 
-    /// As [`Self::read`], and also returns the index of the endpoint that answered, where a stream goes on.
+    /// As [`Self::read`], and also returns the index of the endpoint that answered, because a stream stays with that endpoint.
     pub(crate) async fn open_stream<T, F, Fut>(&self, call: F) -> Result<(usize, T), Error>
     where
         F: Fn(Channel, Duration) -> Fut,
@@ -229,13 +231,14 @@ fn into_write_result<T>(
         // An expired request may have been applied in time, and its outcome is kept only until the deadline. A cut-off node
         // does not know the outcome either.
         let node_cannot_know = refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional;
-        // An object that this node lacks may wait in another node's outbox, with the earlier attempt behind it.
+        // An object that this node lacks may wait in another node's outbox, and the earlier attempt may be queued after it.
         let lacks_object = refusal.code == code::UNKNOWN_OBJECT;
         (node_cannot_know && answered.may_be_applied) || (lacks_object && answered.may_be_in_outbox)
     };
     match parse_outcome(outcome, request_id, answered.attempts) {
         Err(Error::Refused(refusal)) if hides_earlier_attempt(&refusal) => {
             let last = ErrorStatus {
+                // The rpc itself succeeded, and its response carried the refusal.
                 grpc: Code::Ok,
                 text: refusal.text,
                 help_text: None,

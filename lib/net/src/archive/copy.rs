@@ -1,7 +1,7 @@
 //! Brings a disk or a bucket up to date with a node's archive.
 //!
 //! ```text
-//! open ─► reread ─► admit ─► add_files ─► add_chunks … ─► commit: read back, lists, head ─► finish: read back, check ─► prune
+//! open ─► reread ─► check the timeline ─► add files and chunks ─► commit: read back, lists, head ─► finish: verify ─► prune
 //! ```
 //! Until the new head is written, the copy restores its previous state, and the next run reuses every file that arrived. An
 //! attacker may control the node, so nothing that the node sends can replace or delete a recent file.

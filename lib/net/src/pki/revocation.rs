@@ -38,7 +38,7 @@ pub struct SignedLists {
 }
 
 impl CertificateAuthority {
-    /// Finds the unexpired certificates that match `whom`, including revoked certificates. `whom` is a prefix of one serial
+    /// Finds the unexpired certificates that match `selector`, including revoked ones. `selector` is a prefix of one serial
     /// number (at least eight digits), or an identity's URI with or without `spiffe://CLUSTER/`.
     ///
     /// # Errors

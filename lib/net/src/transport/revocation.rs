@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! file ─► RevocationList (signature of a trusted root, number, dates) ─► Revocations ─┬► verifiers: the next handshake
-//!                                                                                     └► Guarded: open connections
+//!                                                                                     └► RevocableStream: open connections
 //! ```
 //! One file holds one list for each root, so that a rotation of the root forgets nothing. A certificate that no list names
 //! is good: without a list nothing is revoked. Nothing here reads a file or decides when a list replaces another.

@@ -129,7 +129,7 @@ fn is_host_name(host: &str) -> bool {
     host.len() <= NAME_BYTES_MAX && host.split('.').all(is_label)
 }
 
-/// The part before the port.
+/// Returns the host of a `host:port` text, without a trailing dot.
 fn host(text: &str) -> &str {
     text.rsplit_once(':').map_or(text, |(host, _)| host).trim_end_matches('.')
 }
@@ -139,7 +139,7 @@ pub fn is_bare_name(text: &str) -> bool {
     !host(text).contains(['.', ':'])
 }
 
-/// Whether the host name ends in `suggest_address`, which RFC 2606 reserves for documentation such as the reference configuration.
+/// Whether the host name ends in `.example`, which RFC 2606 reserves for documentation such as the reference configuration.
 pub fn is_example(text: &str) -> bool {
     host(text).rsplit('.').next() == Some("example")
 }

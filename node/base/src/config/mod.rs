@@ -1,7 +1,7 @@
-//! The forms in which a component declares its settings, and the reader of their values.
+//! The macro and the parsers with which a component declares its settings, and the reader of their values.
 //!
 //! ```text
-//! settings! { … } in a component ─► keys, each with a form ─► Values (file, environment, flags) ─► its struct, or faults
+//! settings! { … } in a component ─► keys, each with a parser ─► Values (file, environment, flags) ─► its struct, or faults
 //! ```
 //! The list of all components, `Config`, is in `plantao-node-app`.
 

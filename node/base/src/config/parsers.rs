@@ -1,5 +1,5 @@
-//! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
-//! combine forms for their keys.
+//! The kinds of values that settings take. Each kind has a parser, with a description for error messages. Components
+//! combine these parsers for their keys.
 
 use bytesize::ByteSize;
 use std::fmt::Debug;
@@ -15,7 +15,7 @@ pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
 /// Parses a value. The error lists the specific faults, and is empty if the value simply does not have the expected form.
 type ParseFn<T> = Box<dyn Fn(&SettingValue) -> Result<T, Vec<String>>>;
 
-/// A setting's value as a TOML type, before a form parses it.
+/// A setting's value as a TOML type, before a [`SettingParser`] converts it.
 #[derive(Clone, Debug)]
 pub enum SettingValue {
     Text(String),
@@ -74,7 +74,7 @@ pub struct SettingParser<T> {
 }
 
 impl<T: 'static> SettingParser<T> {
-    /// Creates a form that accepts the values for which `read` returns `Some`.
+    /// Creates a parser that accepts the values for which `read` returns `Some`.
     pub fn new(expected: impl Into<String>, read: impl Fn(&SettingValue) -> Option<T> + 'static) -> Self {
         Self { expected: expected.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
     }
@@ -84,7 +84,7 @@ impl<T: 'static> SettingParser<T> {
         (self.read)(value)
     }
 
-    /// Returns a form that accepts the same values and converts the result with `map`.
+    /// Returns a parser that accepts the same values and converts the result with `map`.
     pub fn map<U: 'static>(self, map: impl Fn(T) -> U + 'static) -> SettingParser<U> {
         let Self { expected, read } = self;
         SettingParser { expected, read: Box::new(move |value| read(value).map(&map)) }
@@ -111,7 +111,7 @@ pub fn explained_text<T: 'static>(
     SettingParser { expected: expected.into(), read: Box::new(read) }
 }
 
-/// A short name: lowercase letters, digits and hyphens.
+/// Accepts a short name: lowercase letters, digits and hyphens.
 pub(crate) fn slug() -> SettingParser<String> {
     text("lowercase letters, digits and hyphens, 1 to 32", |text| {
         let is_slug = (1..=32).contains(&text.len())
@@ -120,12 +120,12 @@ pub(crate) fn slug() -> SettingParser<String> {
     })
 }
 
-/// An absolute path.
+/// Accepts an absolute path.
 pub fn path() -> SettingParser<PathBuf> {
     text("an absolute path", |text| Path::new(text).is_absolute().then(|| text.into()))
 }
 
-/// A listen address: an IP address and a port.
+/// Accepts a listen address: an IP address and a port.
 pub fn address() -> SettingParser<SocketAddr> {
     text("an address and a port, as \"127.0.0.1:7400\"", |text| text.parse().ok())
 }
@@ -136,7 +136,7 @@ pub fn word<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> SettingPa
     text(expected, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
 }
 
-/// `true` or `false`.
+/// Accepts `true` or `false`.
 pub fn boolean() -> SettingParser<bool> {
     SettingParser::new("true or false", |value| match value {
         SettingValue::Boolean(value) => Some(*value),
@@ -144,7 +144,7 @@ pub fn boolean() -> SettingParser<bool> {
     })
 }
 
-/// A whole number.
+/// Accepts a whole number within `range`.
 pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> SettingParser<T> {
     let expected = format!("a whole number from {} to {}", range.start(), range.end());
     SettingParser::new(expected, move |value| match value {
@@ -153,12 +153,12 @@ pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> SettingP
     })
 }
 
-/// A duration with its unit.
+/// Accepts a duration with its unit, within `range`.
 pub fn duration(range: RangeInclusive<Duration>) -> SettingParser<Duration> {
     with_unit("a time with its unit, as \"10s\"", "", range, plantao_net::time::parse_duration)
 }
 
-/// A size with its unit.
+/// Accepts a size in bytes with its unit, within `range`.
 pub fn bytes(range: RangeInclusive<u64>) -> SettingParser<u64> {
     // A bare number may be meant in any unit, and a small `b` may mean bits.
     let parse = |text: &str| Some(text.parse::<ByteSize>().ok().filter(|_| text.trim().ends_with('B'))?.as_u64());

@@ -6,6 +6,7 @@ use super::adapter::log_store;
 use super::adapter::log_store::DecodeEntryError;
 use super::adapter::raft_config::APPEND_ENTRIES_MAX;
 use super::adapter::types::{ApplyResponse, Entry, LeaderId, LogId, ProposeError, TypeConfig, Vote};
+use crate::consensus::time::clocks::ClockReadings;
 use plantao_node_types::ClusterId;
 use plantao_text::text;
 use std::io;
@@ -148,7 +149,7 @@ pub(super) fn wire_append_request(
     request: &AppendEntriesRequest<TypeConfig>,
     header: wire::PeerHeader,
     entries: Vec<wire::Entry>,
-    (now_ms, steady_ms): (i64, i64),
+    clocks: ClockReadings,
 ) -> wire::AppendRequest {
     wire::AppendRequest {
         header: Some(header),
@@ -156,8 +157,8 @@ pub(super) fn wire_append_request(
         previous: request.prev_log_id.as_ref().map(wire_log_id),
         entries,
         committed: request.leader_commit.as_ref().map(wire_log_id),
-        now_ms,
-        network_ms: steady_ms,
+        now_ms: clocks.wall_ms,
+        network_ms: clocks.steady_ms,
         ..wire::AppendRequest::default()
     }
 }
@@ -184,10 +185,7 @@ pub(super) fn append_request(request: wire::AppendRequest) -> Result<AppendEntri
 }
 
 /// Encodes an append response. A follower accepts all entries of a request or none, so the response names no entry.
-pub(super) fn wire_append_response(
-    result: &AppendResult<TypeConfig>,
-    (now_ms, steady_ms): (i64, i64),
-) -> wire::AppendResponse {
+pub(super) fn wire_append_response(result: &AppendResult<TypeConfig>, clocks: ClockReadings) -> wire::AppendResponse {
     use wire::append_response::{Result, Success};
     let result = match result {
         Ok(_) => Result::Success(Success {}),
@@ -196,8 +194,8 @@ pub(super) fn wire_append_response(
     };
     wire::AppendResponse {
         result: Some(result),
-        now_ms,
-        network_ms: steady_ms,
+        now_ms: clocks.wall_ms,
+        network_ms: clocks.steady_ms,
         reads_steps: true,
         ..Default::default()
     }
@@ -438,10 +436,10 @@ pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     let appended = || {
         let request = wire::AppendRequest::decode(bytes).ok()?;
         let header = request.header.clone();
-        let times = (request.now_ms, request.network_ms);
+        let clocks = ClockReadings { wall_ms: request.now_ms, steady_ms: request.network_ms };
         let read = append_request(request).ok()?;
         let entries = read.entries.iter().map(wire_entry).collect::<Result<_, _>>().ok()?;
-        Some(wire_append_request(&read, header.unwrap_or_default(), entries, times).encode_to_vec())
+        Some(wire_append_request(&read, header.unwrap_or_default(), entries, clocks).encode_to_vec())
     };
     let voted = || {
         let request = wire::VoteRequest::decode(bytes).ok()?;
@@ -482,7 +480,7 @@ mod tests {
 
     fn encode_append(request: &AppendEntriesRequest<TypeConfig>) -> wire::AppendRequest {
         let entries = request.entries.iter().map(|entry| wire_entry(entry).unwrap()).collect();
-        wire_append_request(request, local_identity().header(2), entries, (42, 43))
+        wire_append_request(request, local_identity().header(2), entries, ClockReadings { wall_ms: 42, steady_ms: 43 })
     }
 
     #[test]
@@ -498,7 +496,10 @@ mod tests {
         let (previous, last) = (id(1, 2, 3), Some(id(1, 2, 5)));
         let conflict = AppendError::Conflict { log_id: previous, hint: None };
         for result in [Ok(last), Err(conflict), Err(AppendError::HigherVote(Vote::new(9, 3)))] {
-            assert_eq!(append_result(wire_append_response(&result, (0, 0)), Some(previous), last).unwrap(), result);
+            assert_eq!(
+                append_result(wire_append_response(&result, ClockReadings::default()), Some(previous), last).unwrap(),
+                result
+            );
         }
         for leadership_transfer_from in [None, Some(Vote::new_committed(8, 2))] {
             let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };

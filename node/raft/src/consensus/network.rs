@@ -1,12 +1,13 @@
 //! Sends openraft's calls to one peer. `convert` builds the messages, and `inbound` handles them on the other side.
 //!
 //! ```text
-//! lane        carries                       ends after
-//! Heartbeat   heartbeats, votes, transfer   3/4 of the heartbeat interval: a late one is worth nothing
-//! Entries     log entries                   10 s, and carries what the link moves in about 200 ms, one entry at least
-//! Snapshot    parts of a snapshot           60 s without progress
+//! lane        carries                       size                                timeout
+//! Heartbeat   heartbeats, votes, transfer   one small message                   3/4 of the heartbeat interval
+//! Entries     log entries                   about 200 ms of the link, 1+ entry  10 s
+//! Snapshot    parts of a snapshot           the whole snapshot                  60 s without progress
 //! ```
-//! A vote request waits a whole election timeout instead. Every timeout on the heartbeat lane is extended by two round trips.
+//! A heartbeat's timeout is short, because a late heartbeat is useless. A vote request waits a whole election timeout instead.
+//! Every timeout on the heartbeat lane is extended by two round trips.
 //! openraft enforces no timeouts itself. It suggests the heartbeat's timeout for entries too, which a slow link could never meet.
 
 use std::sync::Arc;
@@ -66,14 +67,14 @@ const QUEUED_WITHIN: Duration = Duration::from_millis(30);
 pub struct PeerNetwork {
     identity: LocalIdentity,
     channels: PeerChannels,
+    /// Records the peers' clocks from their responses.
     clocks: PeerClocks,
     pacer: ReplicationPacer,
+    /// Rejects responses from rolled-back nodes and clones.
     rollback_detector: RollbackDetector,
 }
 
 impl PeerNetwork {
-    /// `clocks` records the peers' clocks, `pacer` paces the appends, and `rollback_detector` rejects responses from rolled-back nodes
-    /// and clones.
     pub fn new(
         identity: LocalIdentity,
         channels: PeerChannels,
@@ -135,8 +136,9 @@ impl StreamingMethod for RaftClient {
     type Response = wire::AppendResponse;
     type CallState = (AbridgeState<wire::AppendRequest>, AbridgeState<wire::AppendResponse>);
 
+    /// Leaves out the fields that repeat the previous request on this call (see `links::abridge`).
     fn abridge((sent, _): &mut Self::CallState, request: Self::Request) -> Self::Request {
-        sent.abridge(request, true)
+        sent.abridge(request)
     }
 
     fn restore((_, received): &mut Self::CallState, answer: Self::Response) -> Result<Self::Response, Status> {
@@ -211,7 +213,8 @@ impl PeerClient {
         self.network.rollback_detector.request_baseline(self.target, Some(ballot(vote)))
     }
 
-    /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise saves the peer's start.
+    /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise waits until the id of the
+    /// peer's current start is on disk.
     async fn admit(
         &self,
         baseline: &RequestBaseline,
@@ -299,14 +302,15 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         if self.is_stale_heartbeat() {
             return Err(unreachable(&std::io::Error::other("a fresh heartbeat follows")));
         }
+
+        // Send as many of the entries as the link can take.
         let (entries, bytes) = self.fitting_entries(&request)?;
         let count = entries.len();
-        let steady = self.network.clocks.steady().clone();
-        let times = (self.network.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
+        let readings = self.network.clocks.readings();
         let has_majority = self.lane == Lane::Heartbeat && self.network.pacer.has_majority();
         let message = wire::AppendRequest {
             has_majority,
-            ..convert::wire_append_request(&request, self.header(), entries, times)
+            ..convert::wire_append_request(&request, self.header(), entries, readings)
         };
         // Look the channel up for every request, because a new certificate or address replaces the channel.
         let channel =
@@ -315,6 +319,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let sent = Instant::now();
         let baseline = self.baseline(&request.vote);
         let response = with_timeout(deadline, calls.send_request(client(channel), message)).await;
+
+        // Measure the link and the clock.
         if count > 0 {
             self.adjust_byte_limit(bytes, response.is_ok().then(|| sent.elapsed()));
         }
@@ -323,8 +329,10 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             // Only heartbeats measure the peer's clock. With entries, the peer's flush would count as latency.
             self.network.clocks.note_response(self.target, response.now_ms, sent);
         }
+
+        // Check the response before openraft sees it.
         self.admit(&baseline, response.standing.take()).await?;
-        steady.adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
+        self.network.clocks.steady().adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
         let last = request.entries[..count].last().map(|last| last.log_id).or(request.prev_log_id);
         let answered =
             convert::append_result(response, request.prev_log_id, last).map_err(|error| malformed(&error))?;

@@ -64,7 +64,7 @@ pub(super) struct ReadIndexBatcher {
 }
 
 impl ReadIndexBatcher {
-    /// Starts the task. Each round calls `ask`, which must have its own timeout.
+    /// Starts the task. Each round calls `fetch_index`, which must have its own timeout.
     pub(super) fn start(fetch_index: impl Fn() -> BoxFuture<'static, ReadIndexResult> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
         let task = work::spawn(run(fetch_index, waiting)).abort_handle();

@@ -11,12 +11,12 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::authorizer::{CallerNode, PeerAuthorizer};
+use super::hello::respond_to_hello;
 use super::streaming::{ResponseStream, respond_in_order, respond_in_order_abridged};
-use crate::consensus::convert::{link_reports, wire_link_reports, wire_propose_result, wire_read_index_result};
-use crate::consensus::forward::HOPS_MAX;
+use crate::consensus::convert::{wire_propose_result, wire_read_index_result};
 use crate::consensus::forward::proposal_batch::BATCH_PROPOSALS_MAX;
-use crate::consensus::{CallerConnection, DiskFault, DiskSpace, Forwarder, ProposeError};
-use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
+use crate::consensus::forward::{HOPS_MAX, NOT_FORWARDED};
+use crate::consensus::{CallerConnection, Forwarder, ProposeError};
 
 /// Timeout for a forwarded proposal. A sender with a shorter deadline cancels the call itself.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -50,9 +50,11 @@ impl PeerForwardService {
             )));
         }
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
-        let proposing = envelopes.into_iter().map(|envelope| self.forwarder.serve_propose(from, envelope, 0, deadline));
+        let proposing =
+            envelopes.into_iter().map(|envelope| self.forwarder.serve_propose(from, envelope, NOT_FORWARDED, deadline));
         let answers = join_all(proposing).await.into_iter().map(|result| match result {
-            // An envelope that this version cannot decode is not proposed, and does not affect the rest of the batch.
+            // An error status would fail the whole batch, and an answer has no case for an envelope that does not decode.
+            // `NotLeader` tells the sender what matters: this envelope was certainly not proposed.
             Err(ProposeError::Malformed(_)) => wire_propose_result(Err(ProposeError::NotLeader { leader: None })),
             result => wire_propose_result(result),
         });
@@ -75,56 +77,10 @@ impl PeerForwardService {
         &self,
         caller: CallerNode,
         connection: &CallerConnection,
-        mut request: wire::HelloRequest,
+        request: wire::HelloRequest,
     ) -> Result<wire::HelloResponse, Status> {
         let from = self.authorizer.admit(caller, request.header.as_ref())?;
-        let consensus = self.forwarder.consensus();
-        consensus.round_trips().note_reported(from, request.round_trip_ms);
-        let progress = request.header.as_mut().and_then(|header| header.standing.take());
-        let is_active = !progress.as_ref().is_some_and(|progress| progress.suspended);
-        let status = consensus.status();
-        let hears_leader = status.leader.is_some();
-        let rollback_detector = consensus.rollback_detector();
-        let in_place = rollback_detector.committed_entry_at_caller_index(progress.as_ref()).await;
-        let start_id = progress.as_ref().and_then(|progress| progress.start_ids.first().copied());
-        let objection = rollback_detector.on_hello(from, progress, request.objection, connection, hears_leader).await;
-        let start_unsaved = !rollback_detector.confirm_start(from, start_id).await;
-        let chain = consensus.digest_comparer().compare_peer_digest(from, request.chain).await;
-        let now = std::time::Instant::now();
-        if is_active && objection.is_none() {
-            consensus
-                .reachability()
-                .merge_reports(link_reports(request.links), consensus.round_trips().sent_at(from, now));
-            if let Ok(source) = connection.from.parse() {
-                consensus.reachability().note_source(from, source);
-            }
-        }
-        Ok(wire::HelloResponse {
-            node_id: consensus.node(),
-            format_min: LEVEL_FIRST,
-            format_max: consensus.levels().newest(),
-            now_ms: consensus.clocks().now_ms(),
-            leader_id: consensus.leader().unwrap_or(0),
-            applied_index: consensus.progress().index,
-            version: PROGRAM_VERSION.to_owned(),
-            links: wire_link_reports(consensus.reachability().reports_for_peer(from, now)),
-            low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
-            standing: rollback_detector.hello_report(hears_leader),
-            objection,
-            in_place,
-            chain: chain.into(),
-            verified_percent: consensus.verified_percent(consensus.node()),
-            works_with: if status.is_leader() { rollback_detector.accepted_starts() } else { Vec::new() },
-            start_unsaved,
-            disk_fault: DiskFault::to_wire(consensus.disk_fault(consensus.node())).into(),
-            writes_stall: status.is_leader() && consensus.are_writes_stalled(),
-            gave_up_lead: consensus.gave_up_leadership(),
-            round_trip_ms: consensus.round_trips().longest_own_ms(),
-            only_relays: false,
-            votes_late: consensus.votes_too_slowly(consensus.node()),
-            low_on_memory: plantao_node_base::memory::is_memory_low(),
-            steps: Vec::new(),
-        })
+        Ok(respond_to_hello(self.forwarder.consensus(), from, connection, request).await)
     }
 }
 
@@ -204,7 +160,10 @@ impl ForwardService for PeerForwardService {
         let open = Arc::new((self.clone(), CallerNode::connection(&request)?));
         Ok(respond_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
             let open = Arc::clone(&open);
-            async move { open.0.serve_hello(caller, &open.1, request).await }
+            async move {
+                let (service, connection) = &*open;
+                service.serve_hello(caller, connection, request).await
+            }
         }))
     }
 }

@@ -4,6 +4,7 @@
 mod authorizer;
 mod failover_service;
 pub mod forward_service;
+mod hello;
 pub mod raft_service;
 mod streaming;
 mod temporary_relay;

@@ -41,7 +41,7 @@ where
         let answering = received.lock().unwrap_or_else(PoisonError::into_inner).restore(request).map(&answer);
         async move {
             let answer = answering?.await?;
-            Ok(sent.lock().unwrap_or_else(PoisonError::into_inner).abridge(answer, is_abridged))
+            Ok(sent.lock().unwrap_or_else(PoisonError::into_inner).abridge_if(answer, is_abridged))
         }
     })
 }

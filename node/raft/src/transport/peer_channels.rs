@@ -266,7 +266,7 @@ impl PeerChannels {
         Ok(result)
     }
 
-    /// Opens a channel. Each of its connections records its route in `taken`.
+    /// Opens a channel. Each of its connections records its route in `used_route`.
     fn open_channel(
         &self,
         node: u64,

@@ -253,7 +253,7 @@ impl TlsReloader {
         }
     }
 
-    /// Runs `change_and_reload` while no reload runs, then reloads. Returns the result of `change_and_reload` only if the reload accepted `part`.
+    /// Runs `change` while no reload runs, then reloads. Returns the result of `change` only if the reload accepted `part`.
     pub(super) fn change_and_reload<T, E>(
         &self,
         part: ReloadPart,

@@ -186,7 +186,7 @@ pub(super) fn prepare(
         .with_client_cert_verifier(Arc::clone(&verifier))
         .with_cert_resolver(Arc::new(SniCertResolver { own: certified, admissions: admissions.clone() }));
     configuration.alpn_protocols = vec![ALPN_H2.to_vec(), ALPN_TUNNEL.to_vec()];
-    // A resumed session would skip the look at the caller's certificate (RFC 8446 section 2.2).
+    // A resumed session would skip the verification of the caller's certificate (RFC 8446 section 2.2).
     configuration.send_tls13_tickets = 0;
     configuration.session_storage = Arc::new(NoServerSessionStorage {});
     Ok(PreparedServerTls { configuration: Arc::new(configuration), verifier })

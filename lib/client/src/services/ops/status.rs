@@ -74,8 +74,8 @@ impl AdminNode {
 }
 
 impl Cluster {
-    /// The admin node that leads, by its own word. While most nodes answer and none leads, this waits for their election.
-    /// Returns `None` if no endpoint leads after that.
+    /// Finds the admin node that reports itself as the leader. While most nodes answer and none leads, this waits for their
+    /// election. Returns `None` if no endpoint leads after that.
     pub fn leader(&self) -> BoxFuture<'_, Option<(AdminNode, v1::GetStatusResponse)>> {
         Box::pin(async move {
             let (nodes, deadline) =

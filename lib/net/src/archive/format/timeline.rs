@@ -117,6 +117,7 @@ impl Timeline {
 struct Departure {
     /// The last shared entry, if the heads state it.
     index: Option<u64>,
+    /// The ancestor's last entry that the restore knew of. See [`Fork::parent_last_index`].
     known: Option<u64>,
     at_ms: i64,
 }

@@ -61,7 +61,7 @@ pub async fn check_start(changes: &BTreeMap<String, Option<String>>) -> Result<(
     Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
 }
 
-/// Whether this process would start again, by its last rehearsal.
+/// Remembers whether the last `--check` run (a *rehearsal*) found that this process would start again.
 #[derive(Default, Debug)]
 pub struct StartCheck {
     has_failed: AtomicBool,

@@ -174,9 +174,9 @@ impl LogStore {
     #[cfg(feature = "planted")]
     async fn drop_last(&self) -> io::Result<()> {
         let Some(last) = self.log.state().last else { return Ok(()) };
-        let before = self.log.read(last.index.saturating_sub(1)..last.index, None).await.map_err(failed)?;
+        let before = self.log.read(last.index.saturating_sub(1)..last.index, None).await.map_err(io_error)?;
         match before.last() {
-            Some(before) => self.log.truncate_after(Some(before.id)).await.map_err(failed),
+            Some(before) => self.log.truncate_after(Some(before.id)).await.map_err(io_error),
             None => Ok(()),
         }
     }

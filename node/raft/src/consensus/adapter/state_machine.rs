@@ -5,6 +5,9 @@
 //! openraft ─► apply(stream) ─► groups ─► applier thread: StateMachine::apply over one overlay ─► one StateStore::apply
 //!                                                        └► publish progress ─► answer the proposers
 //! ```
+//! A *group* is the entries that openraft has ready at one moment, and is one job of the applier thread. A *batch* is one write
+//! to the store. A group becomes several batches only if its changes are large.
+//!
 //! The node applies nothing until its rows are verified. After a start with many rows, openraft waits in its first
 //! `apply`, while it already votes and accepts entries. The applier thread makes every write to the state, so no async
 //! thread waits for the engine, and a frozen view is taken exactly between two groups. An entry that does not decode
@@ -37,7 +40,7 @@ use plantao_node_store::storage::state::{
     self, EntryId, FrozenView, RowSource as _, StateBatch, StateMeta, StateStore,
 };
 
-/// Maximum number of entries in one batch. It is high enough to make the engine's cost per batch negligible.
+/// Maximum number of entries in one group or batch. It is high enough to make the engine's cost per batch negligible.
 const GROUP_ENTRIES_MAX: usize = 512;
 /// A batch is written once its changes reach this size, however few entries it has.
 const GROUP_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -155,6 +158,12 @@ struct ApplierThread {
     levels: Arc<FormatLevels>,
 }
 
+/// One write to the store, and the responses that its proposers get once it is written.
+struct AppliedBatch {
+    batch: StateBatch,
+    responses: Vec<(ApplyResponder<TypeConfig>, ApplyResponse)>,
+}
+
 impl ApplierThread {
     /// Runs a job. The job takes effect even if its requester no longer waits for the reply.
     fn run(&self, job: ApplierJob) {
@@ -169,38 +178,37 @@ impl ApplierThread {
     fn apply(&self, group: EntryGroup) -> Result<(), ApplyError> {
         let mut entries = group.into_iter().peekable();
         while entries.peek().is_some() {
-            let (batch, answers) = self.build_batch(&mut entries)?;
-            let Some(batch) = batch else { break };
+            let Some(AppliedBatch { batch, responses }) = self.build_batch(&mut entries)? else { break };
             self.store.apply(batch).map_err(ApplyError::State)?;
             // Publish first, so that a proposer that gets its answer also finds the rows and the progress.
             self.publish();
-            for (responder, applied) in answers {
+            for (responder, applied) in responses {
                 responder.send(applied);
             }
         }
         Ok(())
     }
 
-    /// Applies entries in order to one overlay until the batch is full. Returns the batch and the responses for the proposers.
-    #[expect(clippy::type_complexity, reason = "the two halves of one batch")]
+    /// Applies entries in order to one overlay until the batch is full. Returns `None` if no entry was applied.
     fn build_batch(
         &self,
         entries: &mut impl Iterator<Item = EntryResponder<TypeConfig>>,
-    ) -> Result<(Option<StateBatch>, Vec<(ApplyResponder<TypeConfig>, ApplyResponse)>), ApplyError> {
+    ) -> Result<Option<AppliedBatch>, ApplyError> {
         let meta = self.store.meta();
         let mut overlay = Overlay::new(&*self.store);
-        let (mut chain, mut last_time) = (meta.chain, meta.last_time);
+        // The digest covers every entry and outcome so far, so two replicas that ever decided differently have different digests.
+        let mut log_digest = meta.chain;
+        let mut last_time = meta.last_time;
         let (mut applied, mut membership) = (None, None);
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         let (mut count, mut bytes) = (0, 0);
         while count < GROUP_ENTRIES_MAX && bytes < GROUP_BYTES_MAX {
             let Some((Entry { log_id, payload }, responder)) = entries.next() else { break };
-            let snapshot = || self.snapshots.current().and_then(|current| current.meta().applied);
-            if planted(Bug::SnapshotSkipsOne) && snapshot().is_some_and(|last| last.index + 1 == log_id.index) {
+            let index = log_id.index;
+            if self.planted_skips_entry(index) {
                 continue;
             }
-            let index = log_id.index;
-            let at = plantao_node_types::LogId { term: log_id.leader_id.term, index };
+            let position = plantao_node_types::LogId { term: log_id.leader_id.term, index };
             let mut outcome = Vec::new();
             let mut proposal = Bytes::new();
             match payload {
@@ -213,7 +221,7 @@ impl ApplierThread {
                     proposal = normal.payload;
                     let view: &dyn View = if planted(Bug::GroupSeesOldRows) { &*self.store } else { &overlay };
                     let not_before = ClusterTime::saturating_from_millis(last_time);
-                    let entry = CommittedEntry { id: at, proposal: &proposal, not_before };
+                    let entry = CommittedEntry { id: position, proposal: &proposal, not_before };
                     let effects = self.machine.apply(view, entry, &self.levels)?;
                     if let Some(level) = effects.new_level {
                         // The level reaches the disk before any row does, to keep out a program that cannot read the rows.
@@ -221,24 +229,28 @@ impl ApplierThread {
                     }
                     last_time = effects.time.millis();
                     bytes += size_in_bytes(&effects.changes);
-                    let is_left_out =
-                        planted(Bug::ConfirmedNotWritten) || planted(Bug::FollowerSkips) && responder.is_none();
-                    if !(is_left_out && index.is_multiple_of(64)) {
+                    if !planted_skips_write(index, responder.is_some()) {
                         overlay.write(effects.changes);
                     }
                     outcome = effects.outcome;
                 }
             }
-            chain = digest::chain(&chain, at, &proposal, &outcome);
+            log_digest = digest::chain(&log_digest, position, &proposal, &outcome);
             applied = Some(entry_id(&log_id));
             count += 1;
             if let Some(responder) = responder {
-                answers.push((responder, ApplyResponse { outcome: outcome.into(), index, committed: None }));
+                responses.push((responder, ApplyResponse { outcome: outcome.into(), index, committed: None }));
             }
         }
         let changes = overlay.into_changes();
-        let batch = applied.map(|applied| StateBatch { changes, applied, membership, chain, last_time });
-        Ok((batch, answers))
+        let batch = applied.map(|applied| StateBatch { changes, applied, membership, chain: log_digest, last_time });
+        Ok(batch.map(|batch| AppliedBatch { batch, responses }))
+    }
+
+    /// Plants [`Bug::SnapshotSkipsOne`]. Always `false` in a build that ships.
+    fn planted_skips_entry(&self, index: u64) -> bool {
+        let snapshot_end = || self.snapshots.current().and_then(|current| current.meta().applied);
+        planted(Bug::SnapshotSkipsOne) && snapshot_end().is_some_and(|last| last.index + 1 == index)
     }
 
     fn publish(&self) {
@@ -276,6 +288,11 @@ impl ApplierThread {
         }
         self.snapshots.adopt(receiver).map(drop)
     }
+}
+
+/// Plants the two bugs that drop the rows of one entry in 64. Always `false` in a build that ships.
+fn planted_skips_write(index: u64, has_responder: bool) -> bool {
+    (planted(Bug::ConfirmedNotWritten) || (planted(Bug::FollowerSkips) && !has_responder)) && index.is_multiple_of(64)
 }
 
 fn size_in_bytes(changes: &Changes) -> usize {
@@ -409,7 +426,8 @@ impl SnapshotBuilder {
             };
             self.store.health().map_err(ApplyError::State)?;
             tracing::warn!(error = %plantao_text::error_chain_text(&error), "no snapshot was made, so the log grows");
-            // A retry with no more free space would only fill the disk again.
+            // A retry with no more free space would only fill the disk again, so wait until the free space has grown by a
+            // quarter.
             let free_at_failure =
                 full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {

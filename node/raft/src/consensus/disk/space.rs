@@ -83,7 +83,7 @@ impl DiskSpaceTable {
         }
     }
 
-    /// Returns the `nodes` that are low on disk space. `us` is this node's id. A peer without a recent report is not low.
+    /// Returns the `nodes` that are low on disk space. A peer without a recent report is not low.
     pub fn low_nodes(&self, local_node: u64, nodes: impl Iterator<Item = u64>, now: Instant) -> Vec<u64> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let is_low = |node: &u64| {

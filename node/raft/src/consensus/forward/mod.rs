@@ -2,8 +2,11 @@
 //! link is cut. `handle` processes them on the leader, and the peer plane authorises the callers.
 //!
 //! ```text
-//! hops 0: this node ─► leader                  hops 1: this node ─► another voter ─► leader         never further
+//! direct:           this node ── hops 0 ──► leader
+//! through a voter:  this node ── hops 0 ──► another voter ── hops 1 ──► leader          never further
 //! ```
+//! `hops` counts how often a request was already forwarded, so its origin always sends 0.
+//!
 //! A node may send a proposal several times and over several routes, because the request id makes duplicates harmless.
 //! It must remember whether the leader may have accepted any copy. In that case the outcome is *unknown*, never "not
 //! done".
@@ -39,6 +42,8 @@ use super::types::{ApplyResponse, ProposeError};
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
 
+/// The `hops` of a request that comes from its origin.
+pub const NOT_FORWARDED: u32 = 0;
 /// Maximum number of intermediate nodes that may forward a request.
 pub const HOPS_MAX: u32 = 1;
 /// First pause between two rounds of attempts. The pause doubles after each round.
@@ -91,8 +96,15 @@ struct LeaderRouter {
     caller: PeerCaller,
     /// One batcher for each called node.
     batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
-    /// The leader that this node cannot reach directly, and until when requests go through other voters instead.
-    cut_link: Arc<Mutex<Option<(u64, Instant)>>>,
+    cut_link: Arc<Mutex<Option<CutLink>>>,
+}
+
+/// A leader that this node cannot reach directly.
+#[derive(Clone, Copy, Debug)]
+struct CutLink {
+    leader: u64,
+    /// Requests go through other voters until this time.
+    until: Instant,
 }
 
 /// The open calls that carry this node's own requests to one peer.
@@ -159,7 +171,7 @@ enum LeaderResponse {
 
 /// Why one route gave no answer.
 enum RouteError {
-    /// The called node responded with an error, and another route would do no better.
+    /// The called node responded with an error.
     Proposal(ProposeError),
     Read(ReadIndexError),
     /// The called node was unreachable or did not respond. `may_have_arrived` is true if it may have received the request.
@@ -221,18 +233,15 @@ impl Forwarder {
                     Err(RouteError::Proposal(ProposeError::Busy)) if !may_be_proposed => {
                         return Err(ForwardError::Busy);
                     }
+                    // A proposal never gets a read index as its response. If it did, its outcome would be unknown too.
                     Err(
                         RouteError::Proposal(ProposeError::Unknown) | RouteError::Unanswered { may_have_arrived: true },
                     )
                     | Ok(LeaderResponse::Index(_)) => {
                         may_be_proposed = true;
-                        if planted(Bug::LostIsNotDone) {
-                            return Err(ForwardError::NoLeader);
-                        }
-                        if planted(Bug::RetryUnderNewId) {
-                            leader_request = self.with_new_request_id(leader_request);
-                        }
+                        leader_request = self.planted_mishandle_unknown(leader_request)?;
                     }
+                    // This attempt certainly proposed nothing, so retry.
                     Err(
                         RouteError::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
                         | RouteError::Read(_)
@@ -246,12 +255,18 @@ impl Forwarder {
         })
     }
 
-    /// Plants [`Bug::RetryUnderNewId`]: gives the proposal a new request id.
-    fn with_new_request_id(&self, leader_request: LeaderRequest) -> LeaderRequest {
-        let LeaderRequest::Propose(envelope) = &leader_request else { return leader_request };
+    /// Plants the two bugs that mishandle an unknown outcome. In a build that ships, it returns the request unchanged.
+    fn planted_mishandle_unknown(&self, leader_request: LeaderRequest) -> Result<LeaderRequest, ForwardError> {
+        if planted(Bug::LostIsNotDone) {
+            return Err(ForwardError::NoLeader);
+        }
+        if !planted(Bug::RetryUnderNewId) {
+            return Ok(leader_request);
+        }
+        let LeaderRequest::Propose(envelope) = &leader_request else { return Ok(leader_request) };
         let id = RequestId::from_bytes(random(&*self.entropy));
         let renamed = self.router.caller.consensus.machine().with_request_id(envelope, id);
-        renamed.map_or(leader_request, |envelope| LeaderRequest::Propose(envelope.into()))
+        Ok(renamed.map_or(leader_request, |envelope| LeaderRequest::Propose(envelope.into())))
     }
 
     /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.
@@ -323,7 +338,7 @@ impl Forwarder {
         match self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await {
             Ok(LeaderResponse::Index(index)) => {
                 // The caller will wait for this index, so send the commit index without delay.
-                self.consensus().0.pacer.release_commit_index();
+                self.consensus().pacer.release_commit_index();
                 Ok(index)
             }
             Err(RouteError::Read(error)) => Err(error),
@@ -367,9 +382,9 @@ impl LeaderRouter {
         let leader = match self.caller.consensus.leader() {
             Some(leader) => leader,
             None => {
-                let route_limit = deadline.min(Instant::now() + PAUSE_MAX);
-                let found = self.caller.consensus.wait_for_leader(route_limit).await;
-                found.ok_or(RouteError::Unanswered { may_have_arrived: false })?
+                let wait_deadline = deadline.min(Instant::now() + PAUSE_MAX);
+                let leader = self.caller.consensus.wait_for_leader(wait_deadline).await;
+                leader.ok_or(RouteError::Unanswered { may_have_arrived: false })?
             }
         };
         if leader == self.caller.identity.node {
@@ -378,7 +393,10 @@ impl LeaderRouter {
         tokio::select! {
             biased;
             answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
-            Some(_) = self.caller.consensus.wait_for_other_leader(Some(leader)) => Err(RouteError::Unanswered { may_have_arrived: true }),
+            // The old leader may have appended the entry, and the new leader may still commit it.
+            Some(_) = self.caller.consensus.wait_for_other_leader(Some(leader)) => {
+                Err(RouteError::Unanswered { may_have_arrived: true })
+            }
         }
     }
 
@@ -393,17 +411,17 @@ impl LeaderRouter {
         let route_limit = self.caller.route_timeout();
         let mut may_have_arrived = false;
         if !self.is_direct_link_cut(leader) {
-            match self.call(leader, leader_request, 0, deadline.min(Instant::now() + route_limit)).await {
+            match self.call(leader, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_limit)).await {
                 Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived = lost,
                 answer => {
-                    self.note_cut_link(None);
+                    self.clear_cut_link();
                     return answer;
                 }
             }
-            self.note_cut_link(Some(leader));
+            self.mark_link_cut(leader);
         }
         for via in self.intermediate_voters(leader) {
-            match self.call(via, leader_request, 0, deadline.min(Instant::now() + route_limit)).await {
+            match self.call(via, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_limit)).await {
                 Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived |= lost,
                 // This voter cannot reach the leader either, or the leader changed. Keep `may_have_arrived`: a copy may have arrived.
                 Err(RouteError::Proposal(ProposeError::NotLeader { .. })) => {}
@@ -412,7 +430,7 @@ impl LeaderRouter {
             }
         }
         // No other route works either, so the next attempt tries the direct link again.
-        self.note_cut_link(None);
+        self.clear_cut_link();
         Err(RouteError::Unanswered { may_have_arrived })
     }
 
@@ -436,7 +454,7 @@ impl LeaderRouter {
                     // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
                     // leader is reachable.
                     Err(RouteError::Unanswered { may_have_arrived: false }) => answer,
-                    passed => passed,
+                    response => response,
                 }
             }
             _ => answer,
@@ -445,12 +463,16 @@ impl LeaderRouter {
 
     fn is_direct_link_cut(&self, leader: u64) -> bool {
         let cut_link = self.cut_link.lock().unwrap_or_else(PoisonError::into_inner);
-        cut_link.is_some_and(|(node, until)| node == leader && Instant::now() < until)
+        cut_link.is_some_and(|cut| cut.leader == leader && Instant::now() < cut.until)
     }
 
-    fn note_cut_link(&self, leader: Option<u64>) {
-        let cut_link = leader.map(|leader| (leader, Instant::now() + CUT_LINK_TTL));
-        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = cut_link;
+    fn mark_link_cut(&self, leader: u64) {
+        let cut_link = CutLink { leader, until: Instant::now() + CUT_LINK_TTL };
+        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = Some(cut_link);
+    }
+
+    fn clear_cut_link(&self) {
+        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
 
     fn intermediate_voters(&self, leader: u64) -> Vec<u64> {
@@ -468,14 +490,14 @@ impl LeaderRouter {
     ) -> Result<LeaderResponse, RouteError> {
         match leader_request {
             // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
-            LeaderRequest::Propose(envelope) if hops == 0 => {
+            LeaderRequest::Propose(envelope) if hops == NOT_FORWARDED => {
                 let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
                 match proposed.unwrap_or(Err(NoResponse { may_have_arrived: true })) {
                     Ok(answer) => answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal),
                     Err(NoResponse { may_have_arrived }) => Err(RouteError::Unanswered { may_have_arrived }),
                 }
             }
-            LeaderRequest::Read if hops == 0 => {
+            LeaderRequest::Read if hops == NOT_FORWARDED => {
                 let request_result = timeout_at(deadline, self.caller.read_index(node)).await;
                 request_result.unwrap_or(Err(RouteError::Unanswered { may_have_arrived: true }))
             }
@@ -521,7 +543,7 @@ impl PeerCaller {
 
     async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
         let (client, calls) = self.client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
-        let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: 0 };
+        let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: NOT_FORWARDED };
         let response = calls.reads.send_request(ReadIndexStream(client), request).await.map_err(route_error)?;
         convert::read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
     }

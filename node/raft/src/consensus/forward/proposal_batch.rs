@@ -2,7 +2,7 @@
 //! share the next call. `forward` chooses the target and handles lost calls.
 //!
 //! ```text
-//! proposals ─► queue ─► call: all that wait, up to GROUP_MAX ─► an answer for each
+//! proposals ─► queue ─► call: all that wait, up to BATCH_PROPOSALS_MAX ─► an answer for each
 //! ```
 //! One call per proposal would cost both nodes more than the proposal itself. A proposal that finds fewer than
 //! [`CALLS_MAX`] calls in flight is sent at once, so a lone proposal never waits.

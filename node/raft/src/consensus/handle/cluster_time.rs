@@ -102,12 +102,12 @@ impl Consensus {
     pub(in crate::consensus) async fn wait_for_peer_clocks(&self) {
         let until = Instant::now() + PEER_CLOCKS_TIMEOUT;
         loop {
-            let term = self.0.raft.metrics().borrow_watched().current_term;
-            if self.0.timekeeper.clocks_awaited_in_term.load(Ordering::Relaxed) == term {
+            let term = self.raft.metrics().borrow_watched().current_term;
+            if self.timekeeper.clocks_awaited_in_term.load(Ordering::Relaxed) == term {
                 return;
             }
             if self.knows_majority_of_clocks() || Instant::now() >= until {
-                self.0.timekeeper.clocks_awaited_in_term.store(term, Ordering::Relaxed);
+                self.timekeeper.clocks_awaited_in_term.store(term, Ordering::Relaxed);
                 return;
             }
             tokio::time::sleep(PEER_CLOCKS_POLL_INTERVAL).await;
@@ -116,10 +116,10 @@ impl Consensus {
 
     /// Whether a majority of the voters' clocks is known here, this one included.
     pub(in crate::consensus) fn knows_majority_of_clocks(&self) -> bool {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
-        let known = voters.iter().filter(|voter| **voter == metrics.id || self.0.clocks.get(**voter).is_some()).count();
+        let known = voters.iter().filter(|voter| **voter == metrics.id || self.clocks.get(**voter).is_some()).count();
         2 * known > voters.len()
     }
 
@@ -127,10 +127,10 @@ impl Consensus {
     /// entries of an earlier leader may be later, so applying takes the maximum again.
     pub(in crate::consensus) fn next_timestamp(&self, deadline: RequestDeadline) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
-        let last_ms = self.progress().time.millis().max(self.0.timekeeper.stamp_ms.load(Ordering::Relaxed));
-        let clocks = TimestampInputs { clock_ms, last_ms, skew_max: self.0.skew_max };
-        let wanted = self.0.clocks.steady().next_timestamp(Instant::now(), clocks, deadline);
-        let before = self.0.timekeeper.stamp_ms.fetch_max(wanted, Ordering::Relaxed);
+        let last_ms = self.progress().time.millis().max(self.timekeeper.stamp_ms.load(Ordering::Relaxed));
+        let clocks = TimestampInputs { clock_ms, last_ms, skew_max: self.skew_max };
+        let wanted = self.clocks.steady().next_timestamp(Instant::now(), clocks, deadline);
+        let before = self.timekeeper.stamp_ms.fetch_max(wanted, Ordering::Relaxed);
         ClusterTime::saturating_from_millis(before.max(wanted))
     }
 
@@ -138,7 +138,7 @@ impl Consensus {
     /// by it. Nothing is cached: a newly elected node must not stamp even one entry by a clock that is an hour ahead.
     pub fn cluster_time(&self) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
-        let now = self.0.clocks.steady().cap(Instant::now(), clock_ms, self.0.skew_max);
+        let now = self.clocks.steady().cap(Instant::now(), clock_ms, self.skew_max);
         ClusterTime::saturating_from_millis(now.max(self.progress().time.millis()))
     }
 
@@ -146,7 +146,7 @@ impl Consensus {
     /// jump. While no majority agrees on a time, a clock that was reset continues from the last agreed time.
     pub fn corrected_clock_time(&self) -> ClusterTime {
         let verdict = self.clock_verdict();
-        let now_ms = self.0.timekeeper.clock.now().millis().saturating_add(verdict.correction_ms());
+        let now_ms = self.timekeeper.clock.now().millis().saturating_add(verdict.correction_ms());
         let floor_ms = self.floor_after(now_ms).filter(|_| !self.is_agreed(&verdict));
         ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
     }
@@ -162,17 +162,17 @@ impl Consensus {
 
     /// Sets the time floor, which holds the last time that a majority agreed on. Only the first call has an effect.
     pub fn set_time_floor(&self, floor: TimeFloor) {
-        let _ = self.0.timekeeper.floor.set(floor);
+        let _ = self.timekeeper.floor.set(floor);
     }
 
     /// The last time that a majority agreed on, plus the running time since.
     pub fn floor_ms(&self) -> Option<i64> {
-        self.0.timekeeper.floor.get()?.get().map(unix_ms)
+        self.timekeeper.floor.get()?.get().map(unix_ms)
     }
 
     /// Returns a lower bound on how far this server's clock is behind, if the clock is clearly wrong.
     pub fn clock_behind(&self) -> Option<Duration> {
-        let now_ms = self.0.timekeeper.clock.now().millis();
+        let now_ms = self.timekeeper.clock.now().millis();
         self.floor_after(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
     }
 
@@ -188,13 +188,13 @@ impl Consensus {
 
     /// Compares this node's clock with those of the other voters.
     pub(in crate::consensus) fn clock_verdict(&self) -> ClockVerdict {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
         let others = voters.iter().filter(|voter| **voter != metrics.id);
         let offsets: Vec<(u64, i64)> =
-            others.filter_map(|voter| Some((*voter, self.0.clocks.get(*voter)?.certain_offset_ms()))).collect();
-        compare_clocks(voters.len(), &offsets, self.0.skew_max)
+            others.filter_map(|voter| Some((*voter, self.clocks.get(*voter)?.certain_offset_ms()))).collect();
+        compare_clocks(voters.len(), &offsets, self.skew_max)
     }
 }
 

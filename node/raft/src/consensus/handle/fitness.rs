@@ -150,13 +150,13 @@ impl LeaderFitness {
 impl Consensus {
     /// Times the writes to this node's disk.
     pub fn disk_timer(&self) -> &DiskTimer {
-        &self.0.pacer.disk
+        &self.pacer.disk
     }
 
     /// Why `node` cannot store entries. `None` also if nothing is known.
     pub fn disk_fault(&self, node: u64) -> Option<DiskFault> {
         if node != self.node() {
-            return self.0.fitness.peer_report(node)?.disk;
+            return self.fitness.peer_report(node)?.disk;
         }
         if self.disk_timer().is_hanging(Instant::now()) {
             Some(DiskFault::Hangs)
@@ -171,19 +171,19 @@ impl Consensus {
     /// election timeout, of which an eighth is kept as a margin.
     pub fn votes_too_slowly(&self, node: u64) -> bool {
         if node != self.node() {
-            return self.0.fitness.peer_report(node).is_some_and(|report| report.votes_too_slowly);
+            return self.fitness.peer_report(node).is_some_and(|report| report.votes_too_slowly);
         }
         self.disk_timer().slow_sync_duration() * 2 > self.timers().election_min() * 7 / 8
     }
 
     /// What a peer had applied when it last answered, and when that was.
     pub fn applied_by(&self, peer: u64) -> Option<(u64, Instant)> {
-        self.0.fitness.peer_report(peer).map(|report| (report.applied, report.at))
+        self.fitness.peer_report(peer).map(|report| (report.applied, report.at))
     }
 
     /// Whether a temporary relay responds under this node id, in place of a lost relay.
     pub fn is_temporary_relay(&self, node: u64) -> bool {
-        self.0.fitness.peer_report(node).is_some_and(|report| report.is_temporary_relay)
+        self.fitness.peer_report(node).is_some_and(|report| report.is_temporary_relay)
     }
 
     /// Whether `node` cannot store entries. Such a node may respond, but counts towards no majority.
@@ -195,7 +195,7 @@ impl Consensus {
     pub fn are_writes_stalled(&self) -> bool {
         let status = self.status();
         if !status.is_leader() {
-            let leader = status.leader.and_then(|leader| self.0.fitness.peer_report(leader));
+            let leader = status.leader.and_then(|leader| self.fitness.peer_report(leader));
             return leader.is_some_and(|leader| leader.are_writes_stalled);
         }
         let voters = || status.members.iter().filter(|member| member.voter);
@@ -203,7 +203,7 @@ impl Consensus {
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
             && 2 * voters().filter(|voter| self.can_store(&status, voter)).count() <= voters().count()
             && self.low_disks_that_block_writes().is_none();
-        lacks_disks || self.0.fitness.state().is_stalled
+        lacks_disks || self.fitness.state().is_stalled
     }
 
     /// Whether a member responds to this leader and has a healthy disk.
@@ -215,32 +215,31 @@ impl Consensus {
 
     /// Names a voter that makes progress but applies late. Imports wait for that voter, so that it stays able to take over.
     pub fn slow_voter(&self) -> Option<String> {
-        let is_slow = |id| self.0.fitness.peer_report(id).is_some_and(|report| report.should_delay_imports());
+        let is_slow = |id| self.fitness.peer_report(id).is_some_and(|report| report.should_delay_imports());
         self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
     }
 
     /// Whether this node or another one has nearly used up its memory.
     pub fn is_any_low_on_memory(&self) -> bool {
         let is_low = |report: &FitnessReport| report.is_low_on_memory && report.at.elapsed() <= REPORT_TTL;
-        plantao_node_base::memory::is_memory_low() || self.0.fitness.state().peers.values().any(is_low)
+        plantao_node_base::memory::is_memory_low() || self.fitness.state().peers.values().any(is_low)
     }
 
     /// Whether automatic leadership transfers should avoid this peer.
     pub(crate) fn is_unfit_to_lead(&self, peer: u64) -> bool {
-        self.0.fitness.peer_report(peer).is_some_and(|report| {
+        self.fitness.peer_report(peer).is_some_and(|report| {
             report.disk.is_some() || report.votes_too_slowly || report.is_late() || report.gave_up_leadership
         })
     }
 
     /// Whether this node recently gave up the leadership because it could not complete a write.
     pub(crate) fn gave_up_leadership(&self) -> bool {
-        self.0.fitness.state().gave_up_at.is_some_and(|at| at.elapsed() < UNFIT_AFTER_STEP_DOWN)
+        self.fitness.state().gave_up_at.is_some_and(|at| at.elapsed() < UNFIT_AFTER_STEP_DOWN)
     }
 
     pub(in crate::consensus) fn note_fitness(&self, peer: u64, hello: &wire::HelloResponse) {
-        let report =
-            FitnessReport::next(self.0.fitness.peer_report(peer), hello, self.progress().index, Instant::now());
-        let peers = &mut self.0.fitness.state().peers;
+        let report = FitnessReport::next(self.fitness.peer_report(peer), hello, self.progress().index, Instant::now());
+        let peers = &mut self.fitness.state().peers;
         peers.retain(|_, report| report.at.elapsed() <= REPORT_TTL);
         peers.insert(peer, report);
     }

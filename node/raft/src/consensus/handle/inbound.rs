@@ -83,11 +83,12 @@ fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> 
 
 impl Consensus {
     fn voted_for(&self) -> u64 {
-        self.0.raft.metrics().borrow_watched().vote.leader_id.node_id
+        self.raft.metrics().borrow_watched().vote.leader_id.node_id
     }
 
+    /// Refuses a caller that was rolled back or is a clone. Otherwise waits until the id of its current start is on disk.
     async fn admit(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
-        let rollback_detector = &self.0.rollback_detector;
+        let rollback_detector = &self.rollback_detector;
         rollback_detector
             .admit_call(from, progress)
             .map_err(|objection| InboundError::SenderRefused { from, objection })?;
@@ -95,16 +96,13 @@ impl Consensus {
         Ok(())
     }
 
-    /// Refuses a candidate whose committed entries conflict with this node's. Electing it would discard entries committed here.
+    /// Refuses a candidate, or a leader that hands over, whose committed entries conflict with this node's. Following it would
+    /// discard entries committed here. Also refuses a rolled-back caller.
     async fn admit_candidate(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
-        self.0.rollback_detector.check_not_suspended()?;
+        self.rollback_detector.check_not_suspended()?;
         let held = progress.as_ref().and_then(|progress| progress.held).map(convert::stored_id);
-        if self
-            .0
-            .rollback_detector
-            .conflicts_with_committed(self.0.rollback_detector.committed(), held.into_iter())
-            .await
-        {
+        let own_committed = self.rollback_detector.committed();
+        if self.rollback_detector.conflicts_with_committed(own_committed, held.into_iter()).await {
             return Err(InboundError::LogConflict { from });
         }
         self.admit(from, progress).await
@@ -119,25 +117,29 @@ impl Consensus {
         entry_ids: impl Iterator<Item = EntryId>,
     ) -> Result<(), InboundError> {
         let (own_vote, committed) = {
-            let metrics = self.0.raft.metrics();
+            let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
             (metrics.vote, metrics.local_committed.as_ref().map(entry_id))
         };
         // While rows are verified, openraft does not know yet what this node had committed.
-        let committed =
-            std::cmp::max_by_key(committed, self.0.rollback_detector.committed(), |id| id.map(|id| id.index));
+        let committed = std::cmp::max_by_key(committed, self.rollback_detector.committed(), |id| id.map(|id| id.index));
         // A deposed leader's entries may have been overwritten legitimately. openraft refuses that leader itself.
-        if *vote < own_vote || !self.0.rollback_detector.conflicts_with_committed(committed, entry_ids).await {
+        if *vote < own_vote || !self.rollback_detector.conflicts_with_committed(committed, entry_ids).await {
             return Ok(());
         }
-        self.0.rollback_detector.suspend_as_outvoted().await;
+        self.rollback_detector.suspend_as_outvoted().await;
         Err(InboundError::LogConflict { from })
     }
 
-    /// Withholds the commit index from openraft while the storage engine is far behind, so that this node keeps storing entries
-    /// and voting. Returns the entry that is committed here if the request succeeds.
+    /// Withholds the commit index from openraft while the rows are unverified or the storage engine is far behind. openraft would
+    /// queue every advance of the index, and stop storing entries and voting once that queue is full. Later heartbeats repeat the
+    /// index. If the engine is behind, returns the entry that is committed here once the request succeeds.
     pub(super) fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
-        let committed = self.0.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
+        if !self.is_verified() {
+            request.leader_commit = None;
+            return None;
+        }
+        let committed = self.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
         if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
             return None;
         }
@@ -154,9 +156,8 @@ impl Consensus {
         from: u64,
         request: wire::AppendRequest,
     ) -> Result<wire::AppendResponse, InboundError> {
-        self.0.rollback_detector.check_not_suspended()?;
-        self.0.clocks.note_request(from, request.now_ms);
-        let steady = self.0.clocks.steady();
+        self.rollback_detector.check_not_suspended()?;
+        self.clocks.note_request(from, request.now_ms);
         let leader_ms = request.network_ms;
         let received_at = tokio::time::Instant::now();
         let progress = caller_progress(request.header.as_ref());
@@ -165,12 +166,9 @@ impl Consensus {
         if planted(Bug::CommitOnArrival) {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
         }
-        if !self.is_verified() {
-            // openraft would queue every advance of the commit index, and stop responding once that queue is full. Later
-            // heartbeats repeat the index.
-            request.leader_commit = None;
-        }
         let withheld = self.withhold_commit(&mut request);
+
+        // Check the leader and its entries before openraft sees them.
         check_sender(from, &request.vote)?;
         let leader = request.vote.leader_id;
         let previous = request.prev_log_id.as_ref().into_iter();
@@ -179,37 +177,36 @@ impl Consensus {
         self.admit(from, progress).await?;
         // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
         if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
-            self.0.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
+            self.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
             return Err(InboundError::DiskFull);
         }
-        let response = map_stopped(self.0.raft.append_entries(request).await)?;
+
+        let response = map_stopped(self.raft.append_entries(request).await)?;
+
+        // Record what the request has shown. A deposed leader's message does not count as a heartbeat.
         if let (Ok(_), Some(committed)) = (&response, withheld) {
-            self.0.rollback_detector.note_committed(entry_id(&committed));
+            self.rollback_detector.note_committed(entry_id(&committed));
         }
         if !matches!(response, Err(AppendError::HigherVote(_))) {
-            self.0.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
-            steady.adopt_from_leader(received_at, leader_ms);
-            confirmed_commit.inspect(|committed| self.0.quorum_tracker.note_heartbeat(*committed));
+            self.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
+            self.clocks.steady().adopt_from_leader(received_at, leader_ms);
+            if let Some(commit_index) = confirmed_commit {
+                self.quorum_tracker.note_heartbeat(commit_index);
+            }
         }
-        let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
-        let answer = convert::wire_append_response(&response, times);
-        Ok(wire::AppendResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
+        let answer = convert::wire_append_response(&response, self.clocks.readings());
+        Ok(wire::AppendResponse { standing: self.rollback_detector.progress_report(), ..answer })
     }
 
-    /// Handles a vote request from node `from`.
+    /// Handles a vote request from node `from`. A fast failover's request is marked as a leadership transfer, so openraft ignores
+    /// the lease for it.
     ///
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
-        let progress = caller_progress(request.header.as_ref());
-        let mut request = convert::vote_request(request, self.voted_for())?;
-        if planted(Bug::VoteForShorterLog) {
-            request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
-        }
-        check_sender(from, &request.vote)?;
-        self.admit_candidate(from, progress).await?;
-        let answer = convert::wire_vote_response(&map_stopped(self.0.raft.vote(request).await)?);
-        Ok(wire::VoteResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
+        let request = self.check_vote_request(from, request).await?;
+        let answer = convert::wire_vote_response(&map_stopped(self.raft.vote(request).await)?);
+        Ok(wire::VoteResponse { standing: self.rollback_detector.progress_report(), ..answer })
     }
 
     /// Handles a pre-vote request from node `from`.
@@ -217,21 +214,32 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
+        let request = self.check_vote_request(from, request).await?;
+        let candidate_last = request.last_log_id;
+        let mut answer = map_stopped(self.raft.pre_vote(request).await)?;
+        answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
+        self.note_pre_vote(candidate_last, &answer);
+        Ok(wire::VoteResponse {
+            standing: self.rollback_detector.progress_report(),
+            ..convert::wire_vote_response(&answer)
+        })
+    }
+
+    /// Decodes a request for a vote or a pre-vote, and checks its sender.
+    async fn check_vote_request(
+        &self,
+        from: u64,
+        request: wire::VoteRequest,
+    ) -> Result<openraft::raft::VoteRequest<TypeConfig>, InboundError> {
         let progress = caller_progress(request.header.as_ref());
+        // openraft needs to know which leader has handed over. The message does not say, so this node names its own leader.
         let mut request = convert::vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
         check_sender(from, &request.vote)?;
         self.admit_candidate(from, progress).await?;
-        let candidate_last = request.last_log_id;
-        let mut answer = map_stopped(self.0.raft.pre_vote(request).await)?;
-        answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
-        self.note_pre_vote(candidate_last, &answer);
-        Ok(wire::VoteResponse {
-            standing: self.0.rollback_detector.progress_report(),
-            ..convert::wire_vote_response(&answer)
-        })
+        Ok(request)
     }
 
     /// Handles a leadership transfer request from the leader `from`.
@@ -256,7 +264,7 @@ impl Consensus {
         }
         // Record the request first, because the new term may begin before openraft returns.
         self.note_transfer(term, to);
-        let response = self.0.raft.handle_transfer_leader(request).await;
+        let response = self.raft.handle_transfer_leader(request).await;
         if !matches!(response, Ok(Ok(()))) {
             self.forget_transfer();
         }
@@ -268,7 +276,7 @@ impl Consensus {
     /// # Errors
     /// See [`InboundError`].
     pub async fn check_snapshot(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
-        self.0.rollback_detector.check_not_suspended()?;
+        self.rollback_detector.check_not_suspended()?;
         let vote = convert::vote(header.vote, "vote")?;
         check_sender(from, &vote)?;
         self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
@@ -292,7 +300,7 @@ impl Consensus {
         let vote = convert::vote(vote, "vote")?;
         check_sender(from, &vote)?;
         let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
-        let installed = self.0.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
+        let installed = self.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
         Ok(convert::wire_install_response(&installed.map_err(|_| InboundError::Stopped)?))
     }
 }

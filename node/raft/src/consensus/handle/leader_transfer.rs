@@ -56,7 +56,7 @@ pub(in crate::consensus) struct LeadershipEndEvents {
     pub(in crate::consensus) asked_to_take_over: Option<TermInstant>,
     /// This node led, and began to hand over.
     pub(in crate::consensus) handover_began: Option<TermInstant>,
-    /// This node found that its leader's process had ended.
+    /// This node and a majority found that the leader had exited or fallen silent.
     pub(in crate::consensus) leader_exit_found: Option<TermInstant>,
 }
 
@@ -96,42 +96,40 @@ impl Consensus {
     /// Whether this node may start an election while automatic elections are paused, because no node can continue the last known
     /// leadership. A node that was the leader when it stopped finds its own leadership vacant after the restart.
     pub fn is_leadership_vacant(&self) -> bool {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         // After a restart, openraft demotes a leader's own vote only in memory. Its metrics still show the vote that is on disk.
         let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
-        has_led || is_vacant(&metrics.vote, self.0.transfers.vacated_term.load(Ordering::Relaxed))
+        has_led || is_vacant(&metrics.vote, self.transfers.vacated_term.load(Ordering::Relaxed))
     }
 
     /// Marks this node as stopping, so that it starts no further election. It still votes.
     pub fn disable_elections_for_shutdown(&self) {
-        self.0.transfers.is_stopping.store(true, Ordering::Relaxed);
+        self.transfers.is_stopping.store(true, Ordering::Relaxed);
         self.set_elections(false);
     }
 
     pub(in crate::consensus) fn is_shutting_down(&self) -> bool {
-        self.0.transfers.is_stopping.load(Ordering::Relaxed)
+        self.transfers.is_stopping.load(Ordering::Relaxed)
     }
 
     /// Records that the leader of `term` asks `to` to take over. The leader sends this request to every voter.
     pub(in crate::consensus) fn note_transfer(&self, term: u64, to: u64) {
-        self.0.transfers.mark_vacant(term);
+        self.transfers.mark_vacant(term);
         if to == self.node() {
-            self.0
-                .transfers
-                .update_end_events(|end_events| end_events.asked_to_take_over = Some(TermInstant::now(term)));
+            self.transfers.update_end_events(|end_events| end_events.asked_to_take_over = Some(TermInstant::now(term)));
         }
     }
 
     /// Forgets that this node was asked to take over, after openraft has refused the request.
     pub(in crate::consensus) fn forget_transfer(&self) {
-        self.0.transfers.update_end_events(|end_events| end_events.asked_to_take_over = None);
+        self.transfers.update_end_events(|end_events| end_events.asked_to_take_over = None);
     }
 
     /// Records that the leader of `term` has given up the leadership, for example when the log announces a handover and that
     /// leader falls silent.
     pub fn note_handover(&self, term: u64) {
-        self.0.transfers.mark_vacant(term);
+        self.transfers.mark_vacant(term);
     }
 
     /// Marks the leadership as vacant if no leader is heard and this node refused a pre-vote from a shorter log. During a pause,
@@ -139,7 +137,7 @@ impl Consensus {
     pub(in crate::consensus) fn note_pre_vote(&self, candidate_last: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
         let silent = || self.leader_heard_at().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > candidate_last && !self.is_leader() && silent() {
-            self.0.transfers.mark_vacant(answer.vote.leader_id.term);
+            self.transfers.mark_vacant(answer.vote.leader_id.term);
         }
     }
 
@@ -159,7 +157,7 @@ impl Consensus {
         let consensus = self.clone();
         work::spawn(async move { consensus.watch_transfer(to, term).await });
         let node = self.node();
-        let mut metrics = self.0.raft.metrics();
+        let mut metrics = self.raft.metrics();
         let taken_over = timeout_at(deadline, async {
             loop {
                 let (leader, now) = {
@@ -182,13 +180,13 @@ impl Consensus {
     }
 
     async fn watch_transfer(&self, to: u64, term: u64) {
-        self.0.transfers.mark_vacant(term);
-        self.0.transfers.update_end_events(|end_events| end_events.handover_began = Some(TermInstant::now(term)));
-        if self.0.raft.trigger().transfer_leader(to).await.is_err() {
+        self.transfers.mark_vacant(term);
+        self.transfers.update_end_events(|end_events| end_events.handover_began = Some(TermInstant::now(term)));
+        if self.raft.trigger().transfer_leader(to).await.is_err() {
             return;
         }
         let leads = |metrics: &Metrics| metrics.state == ServerState::Leader && metrics.current_term == term;
-        let mut metrics = self.0.raft.metrics();
+        let mut metrics = self.raft.metrics();
         let given_up = timeout(self.handover_time_max(), async {
             while leads(&metrics.borrow_watched()) {
                 if metrics.changed().await.is_err() {
@@ -201,7 +199,7 @@ impl Consensus {
         }
         tracing::warn!(node = to, term, "the node did not take over in time: an election follows");
         // Cast the vote that the target would have requested. The target may still use that vote.
-        if self.0.raft.vote(successor_vote_request(to, self.node(), term)).await.is_ok() {
+        if self.raft.vote(successor_vote_request(to, self.node(), term)).await.is_ok() {
             let _ = self.start_election().await;
         }
     }

@@ -152,11 +152,11 @@ impl Consensus {
 
     /// Sets the preferred and the drained nodes. They only rank the voters that are able to lead.
     pub fn set_leader_preference(&self, leader_preference: LeaderPreference) {
-        *self.0.leader_preference.write().unwrap_or_else(PoisonError::into_inner) = leader_preference;
+        *self.leader_preference.write().unwrap_or_else(PoisonError::into_inner) = leader_preference;
     }
 
     pub fn leader_preference(&self) -> LeaderPreference {
-        self.0.leader_preference.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.leader_preference.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Returns this leader's successor: the preferred voter, or else the best voter that responds to a heartbeat now.
@@ -198,8 +198,8 @@ impl Consensus {
         let requested_at = Instant::now();
         let deadline = deadline.min(requested_at + self.timers().heartbeat() * 2);
         let best = self.candidates(&self.status()).next()?;
-        self.0.raft.trigger().heartbeat().await.ok()?;
-        let mut metrics = self.0.raft.metrics();
+        self.raft.trigger().heartbeat().await.ok()?;
+        let mut metrics = self.raft.metrics();
         loop {
             let status = self.status();
             let fresh = |id: &u64| {
@@ -236,7 +236,7 @@ impl Consensus {
         let member = status.member(node).filter(|member| member.voter && node != status.node);
         let member = member.ok_or(TransferError::NotVoter { node })?;
         let silent_max =
-            self.0.timers.heartbeat() * 2 + Duration::from_millis(100) + self.round_trips().to_peer(node) * 2;
+            self.timers.heartbeat() * 2 + Duration::from_millis(100) + self.round_trips().to_peer(node) * 2;
         if member.silent_for.is_none_or(|silent| silent > silent_max) {
             return Err(TransferError::Unreachable { node });
         }
@@ -244,7 +244,7 @@ impl Consensus {
             return Err(TransferError::Verifying { node });
         }
         let offset = member.clock.map(|clock| clock.certain_offset_ms());
-        if let Some(offset_ms) = excess_offset_ms(&self.clock_verdict(), node, offset, self.0.skew_max) {
+        if let Some(offset_ms) = excess_offset_ms(&self.clock_verdict(), node, offset, self.skew_max) {
             return Err(TransferError::ClockOff { node, offset_ms });
         }
         match status.lag(node) {
@@ -322,8 +322,8 @@ impl Consensus {
         self.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([node])), KeepAsLearner::Yes, deadline).await
     }
 
-    /// Promotes the caught-up learner `comes` and demotes the voter `goes` in one joint change, so that the number of voters
-    /// never differs in between.
+    /// Promotes the caught-up learner `promoted` and demotes the voter `demoted` in one joint change, so that the number of
+    /// voters never differs in between.
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
@@ -352,9 +352,9 @@ impl Consensus {
     /// # Errors
     /// See [`MembershipChangeError`]; `InProgress` while this leader makes a change itself.
     pub async fn finish_joint_change(&self, deadline: Instant) -> Result<bool, MembershipChangeError> {
-        let _guard = self.0.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
+        let _guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
         let goal: Option<BTreeSet<u64>> = {
-            let metrics = self.0.raft.metrics();
+            let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
             let (effective, committed) = (&metrics.membership_config, &metrics.committed_membership_config);
             let joint = effective.membership().get_joint_config();
@@ -405,7 +405,7 @@ impl Consensus {
     }
 
     fn begin_change(&self) -> Result<tokio::sync::MutexGuard<'_, ()>, MembershipChangeError> {
-        let guard = self.0.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
+        let guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
         let status = self.status();
         if !status.is_leader() {
             return Err(MembershipChangeError::NotLeader { leader: status.leader });
@@ -426,7 +426,7 @@ impl Consensus {
         deadline: Instant,
     ) -> Result<(), MembershipChangeError> {
         let retain = retain == KeepAsLearner::Yes;
-        let changed = timeout_at(deadline, self.0.raft.change_membership(members, retain)).await;
+        let changed = timeout_at(deadline, self.raft.change_membership(members, retain)).await;
         match changed {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(RaftError::APIError(error))) => Err(match error {

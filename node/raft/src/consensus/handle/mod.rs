@@ -62,7 +62,8 @@ use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::snapshot::{SnapshotStore, VerifiedSnapshot};
 use plantao_node_store::storage::state::StateStore;
 
-/// Maximum number of proposals in flight on one node.
+/// Maximum number of proposals in flight on one node. It is half of openraft's request queue (`raft_config`), which leaves room
+/// for reads and for peers' messages.
 pub const IN_FLIGHT_MAX: usize = 4096;
 /// How long openraft may take to end its tasks before the process goes on without it.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -95,13 +96,9 @@ pub struct ConsensusParts<L, N> {
     pub pacer: ReplicationPacer,
     /// Detects rolled-back nodes and clones. `network` must share this value.
     pub rollback_detector: RollbackDetector,
-    /// Log and vote.
     pub log: L,
-    /// Calls to peers.
     pub network: N,
-    /// The rules that interpret entries.
     pub machine: &'static dyn StateMachine,
-    /// The rows.
     pub store: Arc<dyn StateStore>,
     pub snapshots: Arc<SnapshotStore>,
     /// The format levels that this node reads and writes.
@@ -140,6 +137,7 @@ pub struct RaftStopped {
     pub reason: String,
 }
 
+/// The running Raft instance, and everything that this node tracks beside it. All clones of a [`Consensus`] share one value.
 pub struct ConsensusState {
     pub(super) raft: Raft<StateMachineAdapter>,
     pub(super) timers: Timers,
@@ -148,25 +146,30 @@ pub struct ConsensusState {
     disk_space: DiskSpaceTable,
     pub(super) fitness: LeaderFitness,
     pub(super) quorum_tracker: QuorumTracker,
+    /// Until its rows are verified, this node applies nothing and must not lead.
     pub(super) row_verification: RowVerification,
     pub(super) pacer: ReplicationPacer,
+    /// Every Raft call asks the detector first, because a suspended node must not vote, acknowledge entries or lead.
     pub(super) rollback_detector: RollbackDetector,
     digest_comparer: DigestComparer,
     incarnations: NewestIncarnation,
-    /// One membership change at a time.
+    /// Held from a membership change's checks to its commit, so that no other change invalidates those checks.
     pub(super) membership_lock: Mutex<()>,
     machine: &'static dyn StateMachine,
     applier: Applier,
     read_rounds: ReadIndexBatcher,
     pub(super) timekeeper: Timekeeper,
     pub(super) skew_max: Duration,
+    /// Each proposal holds one of [`IN_FLIGHT_MAX`] permits until openraft has finished with it.
     pub(super) in_flight: Arc<Semaphore>,
+    /// Runs the task that keeps the permit of a proposal whose caller has gone.
     runtime: tokio::runtime::Handle,
     pub(super) heartbeat_delays: HeartbeatDelays,
     /// The latest entry that a leader has reported as committed in its answer to a write of this node.
     pub(super) own_write: std::sync::Mutex<Option<LogId>>,
     pub(super) transfers: TransferState,
     pub(super) leader_preference: std::sync::RwLock<LeaderPreference>,
+    /// A copy of openraft's setting, which fast failover and `stalled_leader` must obey too.
     elections_enabled: AtomicBool,
     levels: Arc<FormatLevels>,
 }
@@ -174,6 +177,14 @@ pub struct ConsensusState {
 /// The handle of this node's Raft instance. Cheap to clone.
 #[derive(Clone)]
 pub struct Consensus(pub(super) Arc<ConsensusState>);
+
+impl std::ops::Deref for Consensus {
+    type Target = ConsensusState;
+
+    fn deref(&self) -> &ConsensusState {
+        &self.0
+    }
+}
 
 impl Consensus {
     /// As [`Self::start`], on the node's own log and network. It is not generic, so openraft is compiled in this crate only.
@@ -241,13 +252,61 @@ impl Consensus {
         Ok(consensus)
     }
 
+    /// Stamps an encoded envelope with the time, proposes it, and waits until it is applied here. This node must be the leader.
+    /// If the future is dropped, the proposal continues, and counts as in flight until it ends.
+    ///
+    /// # Errors
+    /// See [`ProposeError`]; `Unknown` also when `deadline` passes.
+    pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ProposeError>> {
+        Box::pin(async move {
+            let permit = Arc::clone(&self.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
+            let limit = self.validate(&envelope).map_err(ProposeError::Malformed)?;
+            // A suspended node must not propose: as the only voter, it would commit the entry by itself.
+            self.rollback_detector.check_not_suspended().map_err(|_| ProposeError::NotLeader { leader: None })?;
+            if let Err(forward) = self.raft.as_leader() {
+                return Err(ProposeError::NotLeader { leader: forward.leader_id });
+            }
+
+            // Cluster time never goes back, so a stamp from this node's clock alone, which may be years ahead, could not be
+            // undone.
+            self.wait_for_peer_clocks().await;
+            let mut payload = BytesMut::from(envelope);
+            self.machine.stamp(&mut payload, self.next_timestamp(limit)).map_err(ProposeError::Malformed)?;
+
+            let (responder, answer) = ProgressResponder::complete_only();
+            let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.runtime.clone() };
+            let proposal = Proposal { payload: payload.freeze() };
+            // From here on openraft may have the proposal, so a failure leaves the outcome unknown.
+            timeout_at(deadline, async {
+                // "Fire and forget": this call only queues the proposal, and `responder` delivers the result.
+                self.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
+                match answer.wait().await {
+                    Some(Ok(response)) => {
+                        // The proposer's node turns `committed` into a heartbeat in the name of the entry's leader
+                        // (`wait_applied`). If a later leader committed the entry, the entry's leader could never have sent that
+                        // heartbeat.
+                        let is_own = |id: &LogId| self.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
+                        Ok(ApplyResponse { committed: Some(response.log_id).filter(is_own), ..response.data })
+                    }
+                    // openraft returns this error only before it appends the entry. Afterwards it returns `LogEntryDiscarded`.
+                    Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
+                        Err(ProposeError::NotLeader { leader: forward.leader_id })
+                    }
+                    Some(Err(_)) | None => Err(ProposeError::Unknown),
+                }
+            })
+            .await
+            .unwrap_or(Err(ProposeError::Unknown))
+        })
+    }
+
     /// Initializes a cluster with these voters. Each of them may call this with the same list. In production the list has only
     /// the first node, and the other nodes join later.
     ///
     /// # Errors
     /// `AlreadyInitialized` when the log has entries or a vote; `Raft` when the log cannot be written.
     pub async fn initialize(&self, voters: BTreeMap<u64, Member>) -> Result<(), StartError> {
-        match self.0.raft.initialize(voters).await {
+        match self.raft.initialize(voters).await {
             Ok(()) => Ok(()),
             Err(RaftError::APIError(InitializeError::NotAllowed(_) | InitializeError::NotInMembers(_))) => {
                 Err(StartError::AlreadyInitialized)
@@ -257,34 +316,34 @@ impl Consensus {
     }
 
     pub fn node(&self) -> u64 {
-        *self.0.raft.node_id()
+        *self.raft.node_id()
     }
 
     pub fn timers(&self) -> Timers {
-        self.0.timers
+        self.timers
     }
 
     /// The format levels that this node reads and writes.
     pub fn levels(&self) -> &Arc<FormatLevels> {
-        &self.0.levels
+        &self.levels
     }
 
     /// When this node last heard from a leader on another node. `None` if it has not since it started.
     pub(super) fn leader_heard_at(&self) -> Option<Instant> {
-        self.0.heartbeat_delays.heard_at()
+        self.heartbeat_delays.heard_at()
     }
 
     /// Sets whether this node starts an election when it hears no leader. Either way, it still votes and accepts a leadership
     /// transfer.
     pub fn set_elections(&self, enabled: bool) {
         let enabled = enabled && !self.is_shutting_down();
-        self.0.raft.runtime_config().elect(enabled);
-        self.0.elections_enabled.store(enabled, Ordering::Relaxed);
+        self.raft.runtime_config().elect(enabled);
+        self.elections_enabled.store(enabled, Ordering::Relaxed);
     }
 
     /// Whether this node starts elections by itself. See `set_elections`.
     pub fn elections_enabled(&self) -> bool {
-        self.0.elections_enabled.load(Ordering::Relaxed)
+        self.elections_enabled.load(Ordering::Relaxed)
     }
 
     /// Starts an election now. If the pre-vote finds no majority, nothing changes, not even the term.
@@ -298,12 +357,13 @@ impl Consensus {
         if !self.is_verified() {
             return Err(TransferError::Verifying { node: self.node() });
         }
-        self.0.raft.trigger().elect(true).await.map_err(|_| TransferError::Stopped)
+        let with_pre_vote = true;
+        self.raft.trigger().elect(with_pre_vote).await.map_err(|_| TransferError::Stopped)
     }
 
     /// Begins a snapshot of this node's state, unless one is being made.
     pub(super) async fn make_snapshot(&self) -> Result<(), RaftStopped> {
-        self.0.raft.trigger().snapshot().await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })
+        self.raft.trigger().snapshot().await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })
     }
 
     /// Takes the next step towards purging the log up to the applied `index`: first a snapshot, then the purge. Returns whether
@@ -319,7 +379,7 @@ impl Consensus {
         if status.snapshot_index < index {
             self.make_snapshot().await?;
         } else {
-            self.0.raft.trigger().purge_log(index).await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })?;
+            self.raft.trigger().purge_log(index).await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })?;
         }
         Ok(false)
     }
@@ -332,19 +392,20 @@ impl Consensus {
         self.leader_heard_at().map(|heard| heard.elapsed())
     }
 
-    /// Whether this node believes that it is the leader, and is not suspended.
+    /// Whether this node believes that it is the leader, and is not suspended as a rolled-back node or a clone (see
+    /// `identity::suspension`).
     pub fn is_leader(&self) -> bool {
-        self.0.raft.is_leader() && self.0.rollback_detector.check_not_suspended().is_ok()
+        self.raft.is_leader() && self.rollback_detector.check_not_suspended().is_ok()
     }
 
     /// The current leader, as far as this node knows.
     pub fn leader(&self) -> Option<u64> {
-        self.0.raft.metrics().borrow_watched().current_leader
+        self.raft.metrics().borrow_watched().current_leader
     }
 
     /// Looks `id` up in the effective membership.
     pub fn member(&self, id: u64) -> Option<Member> {
-        self.0.raft.metrics().borrow_watched().membership_config.membership().get_node(&id).cloned()
+        self.raft.metrics().borrow_watched().membership_config.membership().get_node(&id).cloned()
     }
 
     /// Returns this node's view of the cluster.
@@ -352,57 +413,56 @@ impl Consensus {
         // This limit is longer than an election takes, so a successful election is not reported as time without a leader.
         let silence = self.timers().leader_silence_max();
         let contact = self.leader_heard_at().map(|heard| heard.elapsed());
-        let status =
-            RaftStatus::from_metrics(&self.0.raft.metrics().borrow_watched(), &self.0.clocks, contact, silence);
-        if self.0.rollback_detector.check_not_suspended().is_ok() { status } else { status.into_suspended() }
+        let status = RaftStatus::from_metrics(&self.raft.metrics().borrow_watched(), &self.clocks, contact, silence);
+        if self.rollback_detector.check_not_suspended().is_ok() { status } else { status.into_suspended() }
     }
 
     /// How the other nodes' clocks compare with this node's clock.
     pub fn clocks(&self) -> &PeerClocks {
-        &self.0.clocks
+        &self.clocks
     }
 
     /// The state of the links between nodes, as far as it was reported to this node.
     pub fn reachability(&self) -> &Reachability {
-        &self.0.reachability
+        &self.reachability
     }
 
     /// The round-trip times between nodes.
     pub fn round_trips(&self) -> &RoundTrips {
-        &self.0.pacer.round_trips
+        &self.pacer.round_trips
     }
 
     /// The free space on the disks that hold the nodes' logs, as far as it was reported to this node.
     pub fn disk_space(&self) -> &DiskSpaceTable {
-        &self.0.disk_space
+        &self.disk_space
     }
 
     /// Returns the voters that are low on disk space, if the other voters are not a majority. Clients may not write then.
     pub fn low_disks_that_block_writes(&self) -> Option<Vec<u64>> {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
-        let low = self.0.disk_space.low_nodes(metrics.id, voters.iter().copied(), std::time::Instant::now());
+        let low = self.disk_space.low_nodes(metrics.id, voters.iter().copied(), std::time::Instant::now());
         (!low.is_empty() && 2 * (voters.len() - low.len()) <= voters.len()).then_some(low)
     }
 
     /// The detector of rolled-back nodes and clones.
     pub fn rollback_detector(&self) -> &RollbackDetector {
-        &self.0.rollback_detector
+        &self.rollback_detector
     }
 
     /// The check that this node and its peers hold the same data.
     pub fn digest_comparer(&self) -> &DigestComparer {
-        &self.0.digest_comparer
+        &self.digest_comparer
     }
 
     /// The newest incarnation of the cluster that this node has heard of.
     pub fn incarnations(&self) -> &NewestIncarnation {
-        &self.0.incarnations
+        &self.incarnations
     }
 
     pub(crate) fn machine(&self) -> &'static dyn StateMachine {
-        self.0.machine
+        self.machine
     }
 
     /// Refuses an envelope that a node could not apply, and returns the deadline of any other.
@@ -410,47 +470,7 @@ impl Consensus {
         if envelope.len() > PROPOSAL_BYTES_MAX {
             return Err(DecodeError::TooLong { bytes: envelope.len() });
         }
-        self.0.machine.validate(envelope)
-    }
-
-    /// Stamps an encoded envelope with the time, proposes it, and waits until it is applied here. This node must be the leader.
-    /// If the future is dropped, the proposal continues, and counts as in flight until it ends.
-    ///
-    /// # Errors
-    /// See [`ProposeError`]; `Unknown` also when `deadline` passes.
-    pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ProposeError>> {
-        Box::pin(async move {
-            let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
-            let limit = self.validate(&envelope).map_err(ProposeError::Malformed)?;
-            // A suspended node must not propose: as the only voter, it would commit the entry by itself.
-            self.0.rollback_detector.check_not_suspended().map_err(|_| ProposeError::NotLeader { leader: None })?;
-            if let Err(forward) = self.0.raft.as_leader() {
-                return Err(ProposeError::NotLeader { leader: forward.leader_id });
-            }
-            self.wait_for_peer_clocks().await;
-            let mut payload = BytesMut::from(envelope);
-            self.0.machine.stamp(&mut payload, self.next_timestamp(limit)).map_err(ProposeError::Malformed)?;
-            let (responder, answer) = ProgressResponder::complete_only();
-            let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
-            let proposal = Proposal { payload: payload.freeze() };
-            // From here on openraft may have the proposal, so a failure leaves the outcome unknown.
-            timeout_at(deadline, async {
-                self.0.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
-                match answer.wait().await {
-                    Some(Ok(response)) => {
-                        let is_own = |id: &LogId| self.0.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
-                        Ok(ApplyResponse { committed: Some(response.log_id).filter(is_own), ..response.data })
-                    }
-                    // openraft returns this error only before it appends the entry. Afterwards it returns `LogEntryDiscarded`.
-                    Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
-                        Err(ProposeError::NotLeader { leader: forward.leader_id })
-                    }
-                    Some(Err(_)) | None => Err(ProposeError::Unknown),
-                }
-            })
-            .await
-            .unwrap_or(Err(ProposeError::Unknown))
-        })
+        self.machine.validate(envelope)
     }
 
     /// Returns the index that a linearizable read must wait for. This node must be the leader. Concurrent readers share a round
@@ -459,18 +479,18 @@ impl Consensus {
     /// # Errors
     /// See [`ReadIndexError`].
     pub async fn read_index(&self) -> Result<u64, ReadIndexError> {
-        self.0.rollback_detector.check_not_suspended().map_err(|_| ReadIndexError::NotLeader { leader: None })?;
-        self.0.read_rounds.index().await
+        self.rollback_detector.check_not_suspended().map_err(|_| ReadIndexError::NotLeader { leader: None })?;
+        self.read_rounds.index().await
     }
 
     /// How far this node has applied the log.
     pub fn progress(&self) -> AppliedProgress {
-        *self.0.applier.progress().borrow()
+        *self.applier.progress().borrow()
     }
 
     /// Returns a receiver that changes with every applied batch. Watchers read the batch's effects from the audit rows.
     pub fn watch_progress(&self) -> watch::Receiver<AppliedProgress> {
-        self.0.applier.progress().clone()
+        self.applier.progress().clone()
     }
 
     /// Waits until this node knows a leader, itself included.
@@ -480,7 +500,7 @@ impl Consensus {
 
     /// Waits for a leader that is not `former`. `None` once Raft has stopped.
     pub(super) async fn wait_for_other_leader(&self, former: Option<u64>) -> Option<u64> {
-        let mut metrics = self.0.raft.server_metrics();
+        let mut metrics = self.raft.server_metrics();
         loop {
             let leader = metrics.borrow_watched().current_leader;
             if leader.is_some() && leader != former {
@@ -493,7 +513,7 @@ impl Consensus {
     /// Resolves when a fault or a panic stops Raft; the process must then exit. It never resolves after an orderly
     /// [`Consensus::shutdown`].
     pub fn wait_for_fatal_error(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
-        let mut metrics = self.0.raft.metrics();
+        let mut metrics = self.raft.metrics();
         async move {
             loop {
                 let state = metrics.borrow_watched().running_state.clone();
@@ -520,12 +540,12 @@ impl Consensus {
     /// Stops Raft and waits, with a timeout, until the applier thread has released the store. Transfer the leadership first, or
     /// the other nodes must wait for an election.
     pub async fn shutdown(&self) {
-        self.0.read_rounds.stop();
-        if timeout(STOP_TIMEOUT, self.0.raft.shutdown()).await.is_err() {
+        self.read_rounds.stop();
+        if timeout(STOP_TIMEOUT, self.raft.shutdown()).await.is_err() {
             tracing::warn!("replication did not stop in time");
             return;
         }
-        let applier = self.0.applier.clone();
+        let applier = self.applier.clone();
         let joined = plantao_node_base::work::blocking(move || applier.join());
         if timeout(STOP_TIMEOUT, joined).await.is_err() {
             tracing::warn!("the applier did not stop in time");
@@ -553,6 +573,7 @@ impl Drop for InFlightProposal {
     fn drop(&mut self) {
         if let Some((answer, permit)) = self.answer.take() {
             self.runtime.spawn(async move {
+                // Only the end of the proposal matters, because nobody waits for its result.
                 let _ = answer.await;
                 drop(permit);
             });

@@ -43,14 +43,14 @@ impl QuorumTracker {
 impl Consensus {
     /// Whether a majority has just acknowledged the leader, and this node has applied every committed entry.
     pub fn is_current_with_quorum(&self) -> bool {
-        if self.0.rollback_detector.check_not_suspended().is_err() {
+        if self.rollback_detector.check_not_suspended().is_err() {
             return false;
         }
         if self.is_leader() {
-            return self.0.pacer.has_majority() && self.progress().index >= self.status().committed_index;
+            return self.pacer.has_majority() && self.progress().index >= self.status().committed_index;
         }
         let QuorumEvidence { heartbeat, leader_hello } =
-            *self.0.quorum_tracker.0.lock().unwrap_or_else(PoisonError::into_inner);
+            *self.quorum_tracker.0.lock().unwrap_or_else(PoisonError::into_inner);
         let heard_within = self.timers().heartbeat() * 8 / 5;
         heartbeat.is_some_and(|(at, committed)| at.elapsed() <= heard_within && self.progress().index >= committed)
             && leader_hello

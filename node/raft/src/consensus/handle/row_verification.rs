@@ -49,20 +49,20 @@ impl RowVerification {
 impl Consensus {
     /// Whether this node's rows are verified. Until then it applies nothing and does not lead.
     pub(in crate::consensus) fn is_verified(&self) -> bool {
-        self.0.row_verification.own.is_verified()
+        self.row_verification.own.is_verified()
     }
 
     /// The percentage of rows that `node` has verified since it started. `None` if it has finished, or has no recent report.
     pub fn verified_percent(&self, node: u64) -> Option<u32> {
         if node == self.node() {
-            let verifying = self.0.row_verification.own.progress()?;
+            let verifying = self.row_verification.own.progress()?;
             return u32::try_from(verifying.percent()).ok();
         }
-        self.0.row_verification.peer_percent(node, Instant::now())
+        self.row_verification.peer_percent(node, Instant::now())
     }
 
     pub(in crate::consensus) fn row_verification(&self) -> &RowVerification {
-        &self.0.row_verification
+        &self.row_verification
     }
 }
 

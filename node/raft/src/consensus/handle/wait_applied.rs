@@ -15,7 +15,7 @@ use crate::consensus::handle::{Consensus, NotApplied};
 
 impl Consensus {
     pub(in crate::consensus) fn note_own_write(&self, applied: &ApplyResponse) {
-        let mut latest = self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = self.own_write.lock().unwrap_or_else(PoisonError::into_inner);
         *latest = applied.committed.max(*latest);
     }
 
@@ -24,7 +24,7 @@ impl Consensus {
     /// # Errors
     /// This node has not applied `index` by the `deadline`, or it has stopped.
     pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<AppliedProgress, NotApplied> {
-        let latest = *self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+        let latest = *self.own_write.lock().unwrap_or_else(PoisonError::into_inner);
         let commit_early = async {
             if let Some(entry) = latest.filter(|entry| entry.index >= index) {
                 self.commit_on_arrival(entry).await;
@@ -45,13 +45,13 @@ impl Consensus {
     /// Waits until `entry` is in the log, then passes openraft the heartbeat that the entry's leader is about to send. openraft
     /// refuses that heartbeat if there is a newer leader.
     async fn commit_on_arrival(&self, entry: LogId) -> Option<()> {
-        let mut metrics = self.0.raft.data_metrics();
+        let mut metrics = self.raft.data_metrics();
         while metrics.borrow_watched().last_log < Some(entry) {
             metrics.changed().await.ok()?;
         }
         // A log that ends with a later entry of the same leader holds this one too.
         let is_in_log = metrics.borrow_watched().last_log?.leader_id == entry.leader_id;
-        let may_apply = self.is_verified() && self.0.rollback_detector.check_not_suspended().is_ok();
+        let may_apply = self.is_verified() && self.rollback_detector.check_not_suspended().is_ok();
         if is_in_log && may_apply && entry.leader_id.node_id != self.node() {
             let vote = Vote { leader_id: entry.leader_id, committed: true };
             let mut heartbeat = AppendEntriesRequest {
@@ -61,7 +61,7 @@ impl Consensus {
                 leader_commit: Some(entry),
             };
             if self.withhold_commit(&mut heartbeat).is_none() {
-                self.0.raft.append_entries(heartbeat).await.ok()?.ok()?;
+                self.raft.append_entries(heartbeat).await.ok()?.ok()?;
             }
         }
         Some(())

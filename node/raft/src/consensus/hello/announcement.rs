@@ -111,7 +111,7 @@ impl Announcement<'_> {
         self.channels.tunnels().set_map(TunnelMap { control_targets: BTreeSet::new(), ..map });
     }
 
-    /// Sends one Hello to every member. `is_led` says whether this node hears a leader.
+    /// Sends one Hello to every member. `hears_leader` says whether this node hears a leader.
     async fn round(&self, hears_leader: bool, time_max: Duration) -> HelloRound {
         let Self { members, identity, newest_level, rollback_detector, digest_comparer, channels } = *self;
         let prepare = async |(id, _): &(u64, String)| {
@@ -150,7 +150,7 @@ impl Announcement<'_> {
 }
 
 impl HelloRound {
-    /// Records the response of member `by`. `was_suspended` means that the request reported this node as suspended; a peer saves
+    /// Records the response of `responder`. `was_suspended` means that the request reported this node as suspended; a peer saves
     /// nothing from such a request.
     fn note_response(&mut self, responder: u64, was_suspended: bool, hello_response: &HelloResponse) {
         self.reports.extend(hello_response.links.iter().filter(|report| report.node_id == responder).cloned());

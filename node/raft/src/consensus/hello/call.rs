@@ -52,7 +52,7 @@ impl StreamingMethod for HelloStream {
     type CallState = (AbridgeState<HelloRequest>, AbridgeState<HelloResponse>);
 
     fn abridge((sent, _): &mut Self::CallState, request: HelloRequest) -> HelloRequest {
-        sent.abridge(request, true)
+        sent.abridge(request)
     }
 
     fn restore((_, received): &mut Self::CallState, answer: HelloResponse) -> Result<HelloResponse, Status> {

@@ -101,7 +101,7 @@ async fn keep_sending_hellos(
         let status = consensus.status();
         let now = Instant::now();
         let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
-        consensus.0.pacer.learners.set_learners(learners, tokio::time::Instant::now());
+        consensus.pacer.learners.set_learners(learners, tokio::time::Instant::now());
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
         consensus.digest_comparer().set_voters(voters.collect(), |node| status.member(node).is_some());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
@@ -207,7 +207,7 @@ async fn probe_peer(
     let route = if found.is_some() { RouteKind::Direct } else { channels.route(peer, Lane::Forward) };
     links.note_route(peer, answered.then_some(route), now);
     if let Some(answer) = answer {
-        consensus.0.quorum_tracker.note_hello_response(peer, &answer);
+        consensus.quorum_tracker.note_hello_response(peer, &answer);
         consensus.note_fitness(peer, &answer);
         if is_trusted {
             links.merge_reports(convert::link_reports(answer.links), consensus.round_trips().sent_at(peer, now));

@@ -32,7 +32,7 @@ pub struct DigestComparer {
     peers: Mutex<PeerComparisons>,
 }
 
-/// The results of the comparisons so far.
+/// The result of the latest digest comparison with each peer.
 #[derive(Default)]
 struct PeerComparisons {
     node: u64,

@@ -1,4 +1,6 @@
 //! Checks that a node is the member that it claims to be, and not a clone or a rolled-back node.
+//!
+//! A *start* is one run of a node's process, and has a random id. An *objection* is a peer's reason to refuse a start.
 
 mod convert;
 pub(super) mod digest_comparison;

@@ -98,7 +98,7 @@ pub(in crate::consensus) struct PeerHistory {
 }
 
 impl PeerHistory {
-    /// Returns the committed entries or the vote that the peer had in this history and lacks in the report `report`.
+    /// Returns the committed entries or the vote that the peer had in this history and lacks in `report`.
     fn lost_data_in(&self, report: &PeerProgress) -> Option<LostData> {
         let last = report.progress.last;
         if let Some(held) = self.held
@@ -334,7 +334,7 @@ impl PeerMemory {
     }
 
     /// Returns the history of `node`. Take it before a request, and pass it to [`Self::check_and_remember`] with the response.
-    pub(in crate::consensus) fn known(&self, node: u64) -> PeerHistory {
+    pub(in crate::consensus) fn peer_history(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(&node).map(|known| known.history).unwrap_or_default()
     }
@@ -429,7 +429,7 @@ impl PeerMemory {
         }
     }
 
-    /// Node `from` denies an entry that it had acknowledged to this leader.
+    /// Records that node `from` denies an entry that it had acknowledged to this leader.
     pub(in crate::consensus) fn note_reverted(&self, from: u64, lost_data: LostData) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = peers.get_mut(&from) {

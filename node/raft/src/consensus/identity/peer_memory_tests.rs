@@ -96,7 +96,7 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
         let (mut disk, mut now, mut on_the_way) = (disk(), 0, Vec::new());
         for _ in 0..300 {
             now += random.below(2_000);
-            let asked = memory.known(2);
+            let asked = memory.peer_history(2);
             match random.below(10) {
                 0 => {
                     // The process restarts, and its messages in flight are lost.
@@ -160,7 +160,7 @@ fn process_restored_with_its_memory_is_refused_from_its_first_response() {
         Ok(()),
         "a call may have been on its way for long"
     );
-    let refused = memory.check_and_remember(2, &before.progress(), Some(&memory.known(2)), None, now);
+    let refused = memory.check_and_remember(2, &before.progress(), Some(&memory.peer_history(2)), None, now);
     assert!(matches!(refused, Err(Objection::RolledBack(LostData::Entries { .. }))), "{refused:?}");
     before.write(50);
     assert!(deliver_report(&memory, &before.progress(), None, now).is_err());
@@ -222,7 +222,7 @@ fn rolled_back_peer_is_refused_even_if_the_leader_accepts_it() {
     deliver_report(&memory, &disk.progress(), None, begin).unwrap();
     copy.start(13);
     memory.adopt_leader_choice(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
-    let answer = memory.check_and_remember(2, &copy.progress(), Some(&memory.known(2)), None, at(begin, 300));
+    let answer = memory.check_and_remember(2, &copy.progress(), Some(&memory.peer_history(2)), None, at(begin, 300));
     assert!(matches!(answer, Err(Objection::RolledBack(LostData::Entries { .. }))), "{answer:?}");
 }
 
@@ -338,9 +338,9 @@ fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
     deliver_report(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
     let previous = [NodeStart { node: 2, starts: 1, start_id: 11 }];
     memory.adopt_leader_choice(&previous, at(begin, 200), at(begin, 300));
-    assert_eq!(memory.known(2).start_id, 12);
+    assert_eq!(memory.peer_history(2).start_id, 12);
     memory.adopt_leader_choice(&previous, at(begin, 3_200), at(begin, 3_300));
-    assert_eq!(memory.known(2).start_id, 11, "the leader still hears it, so the later one is a clone");
+    assert_eq!(memory.peer_history(2).start_id, 11, "the leader still hears it, so the later one is a clone");
 }
 
 #[test]

@@ -37,6 +37,15 @@ use plantao_node_store::storage::wal::{EntryId, StoredVote};
 #[derive(Clone)]
 pub struct RollbackDetector(Arc<DetectorState>);
 
+impl std::ops::Deref for RollbackDetector {
+    type Target = DetectorState;
+
+    fn deref(&self) -> &DetectorState {
+        &self.0
+    }
+}
+
+/// The state that all clones of a [`RollbackDetector`] share.
 pub struct DetectorState {
     /// This node's start count and start ids. With `None`, the node reports no progress, like a version without this check.
     starts: Option<(u64, Vec<u32>)>,
@@ -182,52 +191,52 @@ impl RollbackDetector {
 
     /// Keeps saving the peers' progress to disk, for as long as the node runs.
     pub async fn keep_saving_peers(self) {
-        match self.0.file.clone() {
-            Some(file) => self.0.peers.clone().keep_saving(file).await,
+        match self.file.clone() {
+            Some(file) => self.peers.clone().keep_saving(file).await,
             None => std::future::pending().await,
         }
     }
 
     /// Saves the peers' progress to disk now.
     pub(in crate::consensus) async fn save_peers(&self) {
-        if let Some(file) = &self.0.file {
-            self.0.peers.save(file).await;
+        if let Some(file) = &self.file {
+            self.peers.save(file).await;
         }
     }
 
     /// Waits until the accepted start of `node` is on disk, or the write has failed. No message of that start may take effect
     /// earlier. Only the first messages of a start have to wait.
     pub(in crate::consensus) async fn save_start(&self, node: u64) {
-        if let Some(file) = &self.0.file {
-            self.0.peers.save_start(node, file).await;
+        if let Some(file) = &self.file {
+            self.peers.save_start(node, file).await;
         }
     }
 
     /// Waits briefly for this start of `node` to be saved, and returns whether it is, for the response to the node's Hello.
     pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
-        let Some(start_id) = start_id.filter(|_| self.0.file.is_some()) else { return true };
+        let Some(start_id) = start_id.filter(|_| self.file.is_some()) else { return true };
         let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
-        self.0.peers.saved_start(node) == Some(start_id)
+        self.peers.saved_start(node) == Some(start_id)
     }
 
     /// Makes `raft` the source of this node's progress.
     pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
-        self.0.progress.observe_raft(raft);
+        self.progress.observe_raft(raft);
     }
 
     /// Returns why this node is suspended, if it is.
     pub fn suspension(&self) -> Option<Suspension> {
-        self.0.suspensions.now(Instant::now())
+        self.suspensions.suspension_at(Instant::now())
     }
 
     /// Whether this node is suspended only because a peer may not have noticed its restart yet.
     pub fn may_be_taken_for_a_clone(&self) -> bool {
-        self.0.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
+        self.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
     }
 
     /// Returns the running servers that claim a node id of this cluster and that this node refuses.
     pub fn refused_servers(&self) -> Vec<RefusedServer> {
-        self.0.peers.refused(Instant::now())
+        self.peers.refused(Instant::now())
     }
 
     /// # Errors
@@ -243,27 +252,27 @@ impl RollbackDetector {
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
     pub(crate) fn hello_report(&self, hears_leader: bool) -> Option<wire::Standing> {
-        self.encode_progress(hears_leader, &self.0.address)
+        self.encode_progress(hears_leader, &self.address)
     }
 
     /// Returns the start of each node that this node accepts, its own included. A leader sends this list in its Hello responses.
     pub(crate) fn accepted_starts(&self) -> Vec<wire::NodeStart> {
-        let peers = &self.0.peers;
+        let peers = &self.peers;
         let own = self.current_start().map(|(starts, start_id)| NodeStart { node: peers.node(), starts, start_id });
         peers.connected_starts(Instant::now()).into_iter().chain(own).map(convert::wire_node_start).collect()
     }
 
     /// Returns this node's start count and the id of its current start.
     fn current_start(&self) -> Option<(u64, u32)> {
-        let (starts, ids) = self.0.starts.as_ref()?;
+        let (starts, ids) = self.starts.as_ref()?;
         Some((*starts, *ids.first()?))
     }
 
     fn encode_progress(&self, hears_leader: bool, address: &str) -> Option<wire::Standing> {
-        let (starts, start_ids) = self.0.starts.clone()?;
+        let (starts, start_ids) = self.starts.clone()?;
         let suspended = self.suspension().is_some();
-        let disputed = self.0.suspensions.is_disputed(Instant::now());
-        let progress = self.0.progress.current();
+        let disputed = self.suspensions.is_disputed(Instant::now());
+        let progress = self.progress.current();
         let peer_address = address.to_owned();
         Some(convert::wire_peer_progress(PeerProgress {
             starts,
@@ -282,12 +291,12 @@ impl RollbackDetector {
     /// The caller is a rolled-back node or a clone.
     pub(in crate::consensus) fn admit_call(&self, from: u64, report: Option<wire::Standing>) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
-        self.0.peers.check_and_remember(from, &report, None, None, Instant::now())
+        self.peers.check_and_remember(from, &report, None, None, Instant::now())
     }
 
     /// Captures what this node knows of `node`, before it sends a request under `vote`.
     pub(in crate::consensus) fn request_baseline(&self, node: u64, vote: Option<StoredVote>) -> RequestBaseline {
-        RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
+        RequestBaseline { node, known: self.peers.peer_history(node), acknowledged: self.acknowledged(node, vote) }
     }
 
     /// Checks the progress report in a response against the baseline from before the request.
@@ -300,15 +309,15 @@ impl RollbackDetector {
         report: Option<wire::Standing>,
     ) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
-        self.0.peers.check_and_remember(baseline.node, &report, Some(&baseline.known), None, Instant::now())
+        self.peers.check_and_remember(baseline.node, &report, Some(&baseline.known), None, Instant::now())
     }
 
     /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
     pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
         let progress_report = self.hello_report(hears_leader);
         let held = progress_report.as_ref().and_then(|progress_report| progress_report.held).map(stored_id);
-        let objection = self.0.peers.objection(node, Instant::now()).filter(|_| {
-            let is_diverged = self.0.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
+        let objection = self.peers.objection(node, Instant::now()).filter(|_| {
+            let is_diverged = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
         });
         let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
@@ -331,7 +340,7 @@ impl RollbackDetector {
         hears_leader: bool,
     ) -> HelloExchange {
         let chain =
-            if self.0.suspensions.is_permanent() { None } else { digest_comparer.next_digest_to_send(node).await };
+            if self.suspensions.is_permanent() { None } else { digest_comparer.next_digest_to_send(node).await };
         HelloExchange { chain, ..self.prepare_hello(node, hears_leader) }
     }
 
@@ -370,26 +379,26 @@ impl RollbackDetector {
         if self.check_not_suspended().is_err() || (!hears_leader && self.is_forked(from, &report, None).await) {
             return None;
         }
-        let objection = self.0.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
+        let objection = self.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
         Some(convert::wire_objection(report.start_id(), objection))
     }
 
     /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
     fn decode_report(&self, report: wire::Standing, hears_leader: bool) -> PeerProgress {
         let report = convert::decode_peer_progress(report);
-        let leads = hears_leader && self.0.progress.current().vote.is_some_and(|vote| vote.node == self.0.peers.node());
+        let leads = hears_leader && self.progress.current().vote.is_some_and(|vote| vote.node == self.peers.node());
         PeerProgress { suspended: report.suspended && !(report.disputed && leads), ..report }
     }
 
     fn note_leader_report(&self, report: &PeerProgress) {
         if report.hears_leader && !report.suspended {
-            *self.0.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            *self.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
     }
 
     /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
     pub fn peer_reports_leader(&self) -> bool {
-        let reported_at = *self.0.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let reported_at = *self.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner);
         reported_at.is_some_and(|reported_at| reported_at.elapsed() <= LEADER_REPORT_TTL)
     }
 
@@ -400,8 +409,8 @@ impl RollbackDetector {
     ) -> Option<wire::EntryId> {
         let held = caller?.held.as_ref()?;
         // An uncommitted entry may still be replaced, so it proves no conflict.
-        let ours = self.0.progress.current().committed_entry.filter(|ours| held.index <= ours.index)?;
-        entry_at(self.0.progress.log(), ours, held.index).await.map(wire_stored_id)
+        let ours = self.progress.current().committed_entry.filter(|ours| held.index <= ours.index)?;
+        entry_at(self.progress.log(), ours, held.index).await.map(wire_stored_id)
     }
 
     /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
@@ -420,7 +429,7 @@ impl RollbackDetector {
         let accepted_starts =
             self.starts_accepted_by_leader(peer, &report, std::mem::take(&mut answer.works_with), now);
         self.on_objection(peer, answer.objection.take(), &report, hears_leader).await;
-        if self.0.suspensions.is_permanent() {
+        if self.suspensions.is_permanent() {
             return;
         }
         let peer_entry = answer.in_place.take().map(stored_id);
@@ -435,15 +444,15 @@ impl RollbackDetector {
         if self.check_not_suspended().is_err() {
             return;
         }
-        self.0.peers.adopt_leader_choice(&accepted_starts, exchange.sent, now);
-        let heard = self.0.peers.check_and_remember(peer, &report, Some(&exchange.baseline.known), None, now);
+        self.peers.adopt_leader_choice(&accepted_starts, exchange.sent, now);
+        let heard = self.peers.check_and_remember(peer, &report, Some(&exchange.baseline.known), None, now);
         let has_all = committed_pair.is_some_and(|(held, theirs)| held == theirs);
         if heard.is_err() && report.hears_leader && !hears_leader && has_all && !report.suspended {
-            self.0.peers.accept(peer, &report, now);
+            self.peers.accept(peer, &report, now);
         }
     }
 
-    /// Returns the starts that the leader accepts, if the responder `by` is the leader and this node has not voted in a later
+    /// Returns the starts that the leader accepts, if the responder `peer` is the leader and this node has not voted in a later
     /// term. If the list has this node's own start, the objections of the leader's followers no longer count.
     fn starts_accepted_by_leader(
         &self,
@@ -453,22 +462,22 @@ impl RollbackDetector {
         now: Instant,
     ) -> Vec<NodeStart> {
         let leader = report.progress.vote.filter(|vote| vote.node == peer && !report.suspended && !starts.is_empty());
-        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.0.progress.current().vote) else {
+        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.progress.current().vote) else {
             return Vec::new();
         };
         let starts: Vec<NodeStart> = starts.iter().map(convert::node_start).collect();
         let is_ours = |start: &NodeStart| {
-            start.node == self.0.peers.node() && Some((start.starts, start.start_id)) == self.current_start()
+            start.node == self.peers.node() && Some((start.starts, start.start_id)) == self.current_start()
         };
-        self.0.suspensions.note_leader_verdict(leader, starts.iter().any(is_ours), now);
+        self.suspensions.note_leader_verdict(leader, starts.iter().any(is_ours), now);
         starts
     }
 
-    /// Whether the log of `node` has diverged from this node's. `here` has both nodes' committed entries at one index.
+    /// Whether the log of `node` has diverged from this node's. `committed_pair` has both nodes' committed entries at one index.
     async fn is_forked(&self, node: u64, report: &PeerProgress, committed_pair: Option<(EntryId, EntryId)>) -> bool {
         let is_diverged = committed_pair.is_some_and(|(ours, theirs)| ours != theirs)
             || self.conflicts_with_committed(self.committed(), report.progress.committed_entry.into_iter()).await;
-        let mut known = self.0.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
         match (is_diverged, committed_pair) {
             (true, _) => drop(known.insert(node)),
             // Only equal entries at the same index prove that a known conflict has ended.
@@ -478,7 +487,7 @@ impl RollbackDetector {
         is_diverged
     }
 
-    /// Records the objection of node `by` to this node, or its absence. While this node hears a leader, it ignores objections
+    /// Records the objection of node `peer` to this node, or its absence. While this node hears a leader, it ignores objections
     /// from peers that hear none.
     async fn on_objection(
         &self,
@@ -493,7 +502,7 @@ impl RollbackDetector {
             objection.filter(|objection| Some(objection.start_id) == ours && (report.hears_leader || !hears_leader));
         let objection = objection.and_then(convert::objection);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
-        let suspensions = self.0.suspensions.clone();
+        let suspensions = self.suspensions.clone();
         let verdict = PeerVerdict { peer, objection, vote: report.progress.vote, hears_leader: report.hears_leader };
         let note = move || suspensions.note_peer_verdict(verdict, Instant::now());
         // Only a certain objection is written to disk, so only that case can block.
@@ -505,12 +514,12 @@ impl RollbackDetector {
 
     /// Records a committed entry whose commit is withheld from openraft.
     pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
-        self.0.progress.note_committed(committed);
+        self.progress.note_committed(committed);
     }
 
     /// The last entry that is committed here.
     pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
-        self.0.progress.committed()
+        self.progress.committed()
     }
 
     /// Whether one of these entries contradicts what is committed here up to `committed`.
@@ -519,12 +528,12 @@ impl RollbackDetector {
         committed: Option<EntryId>,
         ids: impl Iterator<Item = EntryId>,
     ) -> bool {
-        conflicts_with_committed(self.0.progress.log(), committed, ids).await
+        conflicts_with_committed(self.progress.log(), committed, ids).await
     }
 
     /// Suspends this node permanently, because a majority has other entries than those committed here.
     pub(in crate::consensus) async fn suspend_as_outvoted(&self) {
-        let suspensions = self.0.suspensions.clone();
+        let suspensions = self.suspensions.clone();
         let noted =
             plantao_node_base::work::blocking(move || suspensions.suspend_as_outvoted()).await.unwrap_or(Ok(()));
         if let Err(error) = noted {
@@ -533,14 +542,14 @@ impl RollbackDetector {
     }
 
     fn acknowledged(&self, node: u64, vote: Option<StoredVote>) -> Option<EntryId> {
-        let acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
     }
 
     /// Records that follower `node` has acknowledged this leader's entries up to `last`.
     pub(in crate::consensus) fn note_acknowledged(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
         let Some(last) = last else { return };
-        let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         let known = acknowledged.entry(node).or_insert((vote, last));
         *known = if known.0 == vote { (vote, known.1.max(last)) } else { (vote, last) };
     }
@@ -562,7 +571,7 @@ impl RollbackDetector {
         // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.
         if let Some(had) = baseline.acknowledged.filter(|had| index <= had.index) {
             let lost_data = LostData::Entries { had: had.index, has: index.saturating_sub(1) };
-            self.0.peers.note_reverted(baseline.node, lost_data);
+            self.peers.note_reverted(baseline.node, lost_data);
         }
         Err(AcknowledgedEntryLost { node: baseline.node, index: last.index })
     }

@@ -69,7 +69,7 @@ fn open_connection() -> CallerConnection {
 /// A node's detector, its id, and whether it hears a leader.
 type TestNode<'a> = (&'a RollbackDetector, u64, bool);
 
-/// Exchanges one Hello from `asker` to `asked`, in wire messages.
+/// Exchanges one Hello from `caller` to `callee`, in wire messages.
 async fn hello(caller: TestNode<'_>, callee: TestNode<'_>) {
     hello_over(&connection(), caller, callee).await;
 }

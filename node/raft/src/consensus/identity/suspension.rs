@@ -104,7 +104,7 @@ impl SuspensionTracker {
     }
 
     /// Returns the suspension that is in force at `now`, if any.
-    pub(in crate::consensus) fn now(&self, now: Instant) -> Option<Suspension> {
+    pub(in crate::consensus) fn suspension_at(&self, now: Instant) -> Option<Suspension> {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let dispute = || state.disputes.values().find(|dispute| dispute.is_active(now));
         state.permanent.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
@@ -239,13 +239,13 @@ mod tests {
         let at = |millis| start + Duration::from_millis(millis);
         let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
         node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(0)).unwrap();
-        assert_eq!(node.now(at(100)), suspended);
-        assert_eq!(node.now(at(3_100)), None, "the node that said it is silent");
+        assert_eq!(node.suspension_at(at(100)), suspended);
+        assert_eq!(node.suspension_at(at(3_100)), None, "the node that said it is silent");
         node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(3_200)).unwrap();
         node.note_peer_verdict(verdict_from(3, None), at(3_300)).unwrap();
-        assert_eq!(node.now(at(3_300)), suspended, "another node does not hear the other machine");
+        assert_eq!(node.suspension_at(at(3_300)), suspended, "another node does not hear the other machine");
         node.note_peer_verdict(verdict_from(1, None), at(3_400)).unwrap();
-        assert_eq!(node.now(at(3_400)), None);
+        assert_eq!(node.suspension_at(at(3_400)), None);
         for second in 10..=16 {
             node.note_peer_verdict(
                 PeerVerdict { hears_leader: false, ..verdict_from(1, Some(clone_objection())) },
@@ -254,12 +254,12 @@ mod tests {
             .unwrap();
         }
         node.note_peer_verdict(verdict_from(1, None), at(17_000)).unwrap();
-        assert_eq!(node.now(at(17_000)), None, "nobody led who could have decided");
+        assert_eq!(node.suspension_at(at(17_000)), None, "nobody led who could have decided");
         for second in 20..=25 {
             node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(second * 1_000)).unwrap();
         }
         node.note_peer_verdict(verdict_from(1, None), at(26_000)).unwrap();
-        assert_eq!(node.now(at(60_000)), suspended, "an operator decides");
+        assert_eq!(node.suspension_at(at(60_000)), suspended, "an operator decides");
     }
 
     /// Node 2 was just started and heard the clone first. Node 1 leads and accepts this server.
@@ -269,27 +269,30 @@ mod tests {
         let at = |millis| start + Duration::from_millis(millis);
         let evidence = || Some(Objection::RolledBack(LostData::Start));
         node.note_peer_verdict(verdict_from(2, evidence()), at(0)).unwrap();
-        assert!(node.now(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
+        assert!(node.suspension_at(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
         node.note_leader_verdict(vote(4, 1), true, at(60_000));
-        assert_eq!(node.now(at(60_000)), None);
+        assert_eq!(node.suspension_at(at(60_000)), None);
         for objection in [evidence(), Some(clone_objection())] {
             node.note_peer_verdict(verdict_from(2, objection), at(60_100)).unwrap();
-            assert_eq!(node.now(at(60_100)), None);
+            assert_eq!(node.suspension_at(at(60_100)), None);
         }
         let other = PeerVerdict { vote: Some(vote(5, 3)), ..verdict_from(3, Some(clone_objection())) };
         node.note_peer_verdict(other, at(60_200)).unwrap();
-        assert!(node.now(at(60_200)).is_some(), "a later leader may work with the other machine");
+        assert!(node.suspension_at(at(60_200)).is_some(), "a later leader may work with the other machine");
         node.note_peer_verdict(verdict_from(3, None), at(60_300)).unwrap();
         node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(60_400)).unwrap();
-        assert!(node.now(at(60_400)).is_some(), "the leader itself says so");
+        assert!(node.suspension_at(at(60_400)).is_some(), "the leader itself says so");
         node.note_leader_verdict(vote(4, 1), false, at(60_500));
         node.note_peer_verdict(verdict_from(1, None), at(60_500)).unwrap();
         node.note_peer_verdict(verdict_from(2, Some(clone_objection())), at(60_500)).unwrap();
-        assert!(node.now(at(60_500)).is_some(), "the leader no longer works with it");
+        assert!(node.suspension_at(at(60_500)).is_some(), "the leader no longer works with it");
         node.note_leader_verdict(vote(4, 1), true, at(61_000));
         node.note_peer_verdict(verdict_from(2, Some(Objection::RolledBack(LostData::Vote))), at(61_000)).unwrap();
         node.note_leader_verdict(vote(4, 1), true, at(62_000));
-        assert!(matches!(node.now(at(62_000)), Some(Suspension::RolledBack(_))), "no leader gives back a vote");
+        assert!(
+            matches!(node.suspension_at(at(62_000)), Some(Suspension::RolledBack(_))),
+            "no leader gives back a vote"
+        );
     }
 
     #[test]
@@ -299,11 +302,11 @@ mod tests {
         node.note_peer_verdict(verdict_from(1, None), now).unwrap();
         node.suspend_as_outvoted().unwrap();
         let expected = Suspension::RolledBack(RollbackEvidence { lacks: LostData::Vote, told_by: 1 });
-        assert_eq!(node.now(now), Some(expected));
+        assert_eq!(node.suspension_at(now), Some(expected));
         let kept = SuspensionTracker::new(None);
         kept.suspend_as_outvoted().unwrap();
         kept.note_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
-        assert_eq!(kept.now(now), Some(Suspension::Outvoted));
+        assert_eq!(kept.suspension_at(now), Some(Suspension::Outvoted));
     }
 
     #[test]
@@ -314,8 +317,8 @@ mod tests {
                 .unwrap();
         }
         let now = start + Duration::from_secs(60);
-        assert!(matches!(node.now(now), Some(Suspension::Twice { .. })));
+        assert!(matches!(node.suspension_at(now), Some(Suspension::Twice { .. })));
         node.suspend_as_outvoted().unwrap();
-        assert_eq!(node.now(now), Some(Suspension::Outvoted));
+        assert_eq!(node.suspension_at(now), Some(Suspension::Outvoted));
     }
 }

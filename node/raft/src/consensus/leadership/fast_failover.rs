@@ -1,15 +1,19 @@
 //! Replaces a leader that is gone without waiting for its lease. The election timers remain as the fallback.
 //!
 //! ```text
-//! the leader's last append call ends ─► its port refuses ────┬─► a majority of the voters sees the same ─► rank
-//! its heartbeat is late ─► it answers no probe ──────────────┘      an election that ignores the lease ◄────┘
+//! 1. This node finds the leader gone, in either of two ways:
+//!      exited: the leader's last append call has ended, and its port refuses connections
+//!      silent: the leader's heartbeat is late, and it answers no probe
+//! 2. It asks the other voters, and continues only if a majority has lost the leader too.
+//! 3. It ranks those voters, and waits for the ones before it.
+//! 4. It starts an election that ignores the lease.
 //! ```
 //! The lease only keeps a candidate from unseating a working leader. Reads do not depend on it, because each read asks
 //! a majority (ReadIndex). A needless election therefore costs a moment and breaks no promise. A node starts at most
 //! one per [`ELECTION_INTERVAL_MIN`].
 //!
-//! Both signs are needed to conclude that the process has exited. A leader that renews its certificate or loses a connection
-//! still answers on its port. A working leader whose port is closed still has its append calls open.
+//! *Exited* needs both of its signs. A leader that renews its certificate or loses a connection still answers on its port.
+//! A working leader whose port is closed still has its append calls open.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -39,6 +43,8 @@ const ELECTION_INTERVAL_MIN: Duration = Duration::from_secs(2);
 const CONFIRM_TIMEOUT: Duration = Duration::from_millis(300);
 /// How much later one node may see the end of a process than another.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(150);
+/// Interval between two checks whether the leader's append calls have ended.
+const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// Pauses before each dial. While a process is exiting, its port may still accept a connection that it will never serve.
 const DIAL_PAUSES: [Duration; 3] = [Duration::ZERO, Duration::from_millis(10), Duration::from_millis(30)];
 /// A timer that fires later than this shows that this node was paused itself, so it may have missed a response.
@@ -55,7 +61,7 @@ struct ElectionCandidate {
     may_lead: bool,
 }
 
-/// Returns how many nodes stand for election before `node`, or `None` if `node` must not stand. Nodes with the same witnesses
+/// Returns how many nodes stand for election before `node`, or `None` if `node` must not stand. Nodes that got the same responses
 /// compute the same order.
 fn rank(
     node: u64,
@@ -82,7 +88,8 @@ fn rank(
     order.iter().position(|candidate| candidate.node == node)
 }
 
-pub(crate) struct FailoverState {
+/// The state that all clones of a [`FastFailover`] share.
+pub struct FailoverState {
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
@@ -98,6 +105,14 @@ pub(crate) struct FailoverState {
 /// Watches the leader's calls to this node, and starts a fast election when the leader is gone. Cheap to clone.
 #[derive(Clone)]
 pub struct FastFailover(Arc<FailoverState>);
+
+impl std::ops::Deref for FastFailover {
+    type Target = FailoverState;
+
+    fn deref(&self) -> &FailoverState {
+        &self.0
+    }
+}
 
 /// A call on which another node sends entries or heartbeats. Drop it when the call ends.
 pub struct AppendCall {
@@ -125,15 +140,87 @@ impl FastFailover {
         }))
     }
 
+    /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
+    pub async fn watch(self) {
+        let consensus = &self.consensus;
+        let timers = self.consensus.timers();
+        let followed = || Some(self.followed_leader(consensus.leader()?)?.0);
+        let late_at = || {
+            let heartbeat = self.heartbeat_deadline(&followed()?)?;
+            (heartbeat.heard_at.elapsed() < timers.leader_silence_max()).then_some(heartbeat.late_at)
+        };
+        loop {
+            let now = Instant::now();
+            let next = match late_at() {
+                Some(at) if at > now => at,
+                // The heartbeat is already late, so check again soon.
+                Some(_) => now + timers.heartbeat() / 4,
+                None => now + timers.heartbeat(),
+            };
+            let has_ended = timeout_at(next, self.call_ended.notified()).await.is_ok();
+            let is_late = late_at().is_some_and(|at| at <= Instant::now());
+            if let Some(vote) = followed()
+                && (has_ended || is_late)
+            {
+                self.start_election_if_next(vote).await;
+            }
+        }
+    }
+
+    /// Stands for election if a majority has lost the leader with this vote, and this node is the next in line.
+    async fn start_election_if_next(&self, vote: Vote) {
+        let consensus = &self.consensus;
+        let leader = vote.leader_id.node_id;
+        let last_election_at = *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner);
+        if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
+            return;
+        }
+        let voters = consensus.voter_ids();
+        let others =
+            Vec::from_iter(voters.iter().copied().filter(|voter| ![self.identity.node, leader].contains(voter)));
+        let Some(voters_without_leader) = self.voters_without_leader(&vote, &others).await else { return };
+        let Some(rank) = rank(self.identity.node, &voters_without_leader, voters.len(), &consensus.leader_preference())
+        else {
+            return;
+        };
+
+        let found = TermInstant::now(vote.leader_id.term);
+        // Give each higher-ranked node time to connect and win.
+        let wait_per_rank = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
+        sleep(wait_per_rank * u32::try_from(rank).unwrap_or(u32::MAX)).await;
+        let was_just_heard =
+            consensus.leader_heard_at().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
+        let is_back = was_just_heard && self.has_call(leader);
+        if !self.still_leads(&vote) || is_back || !consensus.elections_enabled() {
+            return;
+        }
+
+        *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        consensus.transfers.update_end_events(|ends| ends.leader_exit_found = Some(found));
+        let term = vote.leader_id.term;
+        tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
+        // openraft ignores the lease only in an election that the leader requested, so this node sends itself a transfer request
+        // in the leader's name. A refusal needs no handling: the vote has changed meanwhile, or Raft has stopped.
+        let request = TransferLeaderRequest::<TypeConfig>::new(vote, self.identity.node, None);
+        let _ = consensus.raft.handle_transfer_leader(request).await;
+        self.warm_up_connections(&others).await;
+    }
+
+    /// Opens the connections for this node's first entry as leader, while the votes travel.
+    async fn warm_up_connections(&self, voters: &[u64]) {
+        let deadline = Instant::now() + CONFIRM_TIMEOUT;
+        join_all(voters.iter().map(|voter| self.answers_probe(*voter, Lane::Entries, deadline))).await;
+    }
+
     /// Records that node `from` has opened an append call.
     pub fn begin_call(&self, from: u64) -> AppendCall {
-        *self.0.calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
+        *self.calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
         AppendCall { failover: self.clone(), from }
     }
 
     fn end_call(&self, from: u64) {
         {
-            let mut calls = self.0.calls.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
             match calls.get_mut(&from) {
                 Some(open) if *open > 1 => {
                     *open -= 1;
@@ -142,18 +229,18 @@ impl FastFailover {
                 _ => drop(calls.remove(&from)),
             }
         }
-        if self.0.consensus.leader() == Some(from) {
-            self.0.call_ended.notify_one();
+        if self.consensus.leader() == Some(from) {
+            self.call_ended.notify_one();
         }
     }
 
     fn has_call(&self, from: u64) -> bool {
-        self.0.calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
+        self.calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
     }
 
     /// Returns the vote and the address of `leader`, if it is another node and this node follows it.
     fn followed_leader(&self, leader: u64) -> Option<(Vote, String)> {
-        let metrics = self.0.consensus.0.raft.metrics();
+        let metrics = self.consensus.raft.metrics();
         let metrics = metrics.borrow_watched();
         let address = metrics.membership_config.membership().get_node(&leader)?.peer_address.clone();
         let leads = metrics.vote.committed && metrics.vote.leader_id.node_id == leader && metrics.id != leader;
@@ -161,7 +248,7 @@ impl FastFailover {
     }
 
     fn still_leads(&self, vote: &Vote) -> bool {
-        self.followed_leader(vote.leader_id.node_id).is_some_and(|(now, _)| now == *vote)
+        self.followed_leader(vote.leader_id.node_id).is_some_and(|(current_vote, _)| current_vote == *vote)
     }
 
     /// Whether the process of the leader with this vote has ended, as this node sees it.
@@ -172,12 +259,15 @@ impl FastFailover {
             if Instant::now() >= deadline {
                 return false;
             }
-            sleep(Duration::from_millis(2)).await;
+            sleep(CLOSE_POLL_INTERVAL).await;
         }
         for pause in DIAL_PAUSES {
             sleep(pause).await;
-            let Some((_, address)) = self.followed_leader(leader).filter(|(now, _)| now == vote) else { return false };
-            if self.0.channels.refuses_connections(leader, &address, CONFIRM_TIMEOUT).await {
+            let Some((_, address)) = self.followed_leader(leader).filter(|(current_vote, _)| current_vote == vote)
+            else {
+                return false;
+            };
+            if self.channels.refuses_connections(leader, &address, CONFIRM_TIMEOUT).await {
                 return !self.has_call(leader) && self.still_leads(vote);
             }
         }
@@ -186,7 +276,7 @@ impl FastFailover {
 
     /// Whether the next heartbeat of the leader with this vote is late, and a probe gets no answer either.
     async fn is_silent(&self, vote: &Vote) -> bool {
-        let consensus = &self.0.consensus;
+        let consensus = &self.consensus;
         let leader = vote.leader_id.node_id;
         let Some(HeartbeatDeadline { heard_at, late_at, probe_time }) = self.heartbeat_deadline(vote) else {
             return false;
@@ -194,15 +284,17 @@ impl FastFailover {
         let is_unheard = || consensus.leader_heard_at() == Some(heard_at);
         sleep_until(late_at).await;
         let deadline = Instant::now() + probe_time + consensus.round_trips().to_peer(leader) * 2;
-        if !is_unheard() || self.ask_if_leader_gone(leader, Lane::Forward, None, deadline).await.is_some() {
+        if !is_unheard() || self.answers_probe(leader, Lane::Forward, deadline).await {
             return false;
         }
+        // A probe can fail at once. Wait out its timeout, because a heartbeat may still arrive. If this timer fires late, this
+        // node was paused itself, and the silence proves nothing.
         sleep_until(deadline).await;
         is_unheard() && deadline.elapsed() <= TIMER_DELAY_MAX && self.still_leads(vote)
     }
 
     fn heartbeat_deadline(&self, vote: &Vote) -> Option<HeartbeatDeadline> {
-        self.0.consensus.0.heartbeat_delays.heartbeat_deadline(vote.leader_id)
+        self.consensus.heartbeat_delays.heartbeat_deadline(vote.leader_id)
     }
 
     /// Whether this node, by itself, finds the leader with this vote gone.
@@ -218,14 +310,14 @@ impl FastFailover {
     /// Responds to another voter that asks whether this node has also lost the leader.
     pub async fn confirm_leader_gone(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
         let not_gone = wire::ConfirmLeaderGoneResponse::default();
-        let (Ok(vote), Ok(_permit)) = (convert::vote(leader, "leader"), self.0.confirm_permits.try_acquire()) else {
+        let (Ok(vote), Ok(_permit)) = (convert::vote(leader, "leader"), self.confirm_permits.try_acquire()) else {
             return not_gone;
         };
-        let is_active = self.0.consensus.rollback_detector().check_not_suspended().is_ok();
+        let is_active = self.consensus.rollback_detector().check_not_suspended().is_ok();
         if !is_active || !self.still_leads(&vote) || !self.has_lost_leader(&vote).await {
             return not_gone;
         }
-        let own = self.0.consensus.candidate();
+        let own = self.consensus.candidate();
         wire::ConfirmLeaderGoneResponse {
             gone: true,
             last: own.last.as_ref().map(convert::wire_log_id),
@@ -233,8 +325,12 @@ impl FastFailover {
         }
     }
 
-    /// Asks `node` whether it has lost the leader with this vote. A request without a vote gets an immediate response, so it
-    /// serves as a probe.
+    /// Whether `node` responds on `lane` before the deadline. A request without a vote gets an immediate response.
+    async fn answers_probe(&self, node: u64, lane: Lane, deadline: Instant) -> bool {
+        self.ask_if_leader_gone(node, lane, None, deadline).await.is_some()
+    }
+
+    /// Asks `node` whether it has lost the leader with this vote.
     async fn ask_if_leader_gone(
         &self,
         node: u64,
@@ -242,8 +338,8 @@ impl FastFailover {
         vote: Option<&Vote>,
         deadline: Instant,
     ) -> Option<wire::ConfirmLeaderGoneResponse> {
-        let channel = self.0.channels.channel(node, &self.0.consensus.member(node)?.peer_address, lane).ok()?;
-        let header = Some(self.0.identity.header(node));
+        let channel = self.channels.channel(node, &self.consensus.member(node)?.peer_address, lane).ok()?;
+        let header = Some(self.identity.header(node));
         let leader = vote.map(convert::wire_vote);
         let request = tonic::Request::new(wire::ConfirmLeaderGoneRequest { header, leader });
         timeout_at(deadline, rpc::call(channel, request)).await.ok()?.ok()
@@ -251,10 +347,10 @@ impl FastFailover {
 
     /// Returns the voters that have lost the leader, or `None` if this node has not. All voters check concurrently.
     async fn voters_without_leader(&self, vote: &Vote, others: &[u64]) -> Option<Vec<ElectionCandidate>> {
-        let consensus = &self.0.consensus;
+        let consensus = &self.consensus;
         let probe_time = self.heartbeat_deadline(vote).map_or(Duration::ZERO, |heartbeat| heartbeat.probe_time);
         let deadline = Instant::now() + CONFIRM_TIMEOUT + probe_time + consensus.round_trips().longest() * 3;
-        // The Hellos keep this lane connected, also between two followers.
+        // The `Hello` calls, sent every second, keep this lane connected, also between two followers.
         let witness = async |node: u64| {
             let answer = self
                 .ask_if_leader_gone(node, Lane::Forward, Some(vote), deadline)
@@ -264,88 +360,22 @@ impl FastFailover {
             let keyed = consensus.member(node)?.keyed;
             Some(ElectionCandidate { node, last, keyed, may_lead: answer.may_lead })
         };
+        // An `Err` makes `try_join` stop early, so the other voters are not awaited if this node still hears the leader.
         let own = async { self.has_lost_leader(vote).await.then_some(()).ok_or(()) };
         let ((), responses) = try_join(own, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
         Some(responses.into_iter().flatten().chain([consensus.candidate()]).collect())
-    }
-
-    /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
-    pub async fn watch(self) {
-        let consensus = &self.0.consensus;
-        let timers = self.0.consensus.timers();
-        let followed = || Some(self.followed_leader(consensus.leader()?)?.0);
-        let late_at = || {
-            let heartbeat = self.heartbeat_deadline(&followed()?)?;
-            (heartbeat.heard_at.elapsed() < timers.leader_silence_max()).then_some(heartbeat.late_at)
-        };
-        loop {
-            let now = Instant::now();
-            let next = match late_at() {
-                Some(at) if at > now => at,
-                // The heartbeat is already late, so check again soon.
-                Some(_) => now + timers.heartbeat() / 4,
-                None => now + timers.heartbeat(),
-            };
-            let has_ended = timeout_at(next, self.0.call_ended.notified()).await.is_ok();
-            let is_late = late_at().is_some_and(|at| at <= Instant::now());
-            if let Some(vote) = followed()
-                && (has_ended || is_late)
-            {
-                self.start_election_if_next(vote).await;
-            }
-        }
-    }
-
-    /// Stands for election if a majority has lost the leader with this vote, and this node is the next in line.
-    async fn start_election_if_next(&self, vote: Vote) {
-        let consensus = &self.0.consensus;
-        let leader = vote.leader_id.node_id;
-        let last_election_at = *self.0.last_election_at.lock().unwrap_or_else(PoisonError::into_inner);
-        if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
-            return;
-        }
-        let voters = consensus.voter_ids();
-        let others =
-            Vec::from_iter(voters.iter().copied().filter(|voter| ![self.0.identity.node, leader].contains(voter)));
-        let Some(voters_without_leader) = self.voters_without_leader(&vote, &others).await else { return };
-        let Some(rank) =
-            rank(self.0.identity.node, &voters_without_leader, voters.len(), &consensus.leader_preference())
-        else {
-            return;
-        };
-        let found = TermInstant::now(vote.leader_id.term);
-        // Give each higher-ranked node time to connect and win.
-        let wait_per_rank = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
-        sleep(wait_per_rank * u32::try_from(rank).unwrap_or(u32::MAX)).await;
-        let was_just_heard =
-            consensus.leader_heard_at().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
-        let is_back = was_just_heard && self.has_call(leader);
-        if !self.still_leads(&vote) || is_back || !consensus.elections_enabled() {
-            return;
-        }
-        *self.0.last_election_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-        consensus.0.transfers.update_end_events(|ends| ends.leader_exit_found = Some(found));
-        let term = vote.leader_id.term;
-        tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
-        // openraft ignores the lease only in an election that the leader requested, so this node sends itself a transfer request
-        // in the leader's name.
-        let request = TransferLeaderRequest::<TypeConfig>::new(vote, self.0.identity.node, None);
-        let _ = consensus.0.raft.handle_transfer_leader(request).await;
-        // Open the connections for this node's first entry as leader while the votes travel.
-        let deadline = Instant::now() + CONFIRM_TIMEOUT;
-        join_all(others.iter().map(|voter| self.ask_if_leader_gone(*voter, Lane::Entries, None, deadline))).await;
     }
 }
 
 impl Consensus {
     fn voter_ids(&self) -> BTreeSet<u64> {
-        self.0.raft.metrics().borrow_watched().membership_config.membership().voter_ids().collect()
+        self.raft.metrics().borrow_watched().membership_config.membership().voter_ids().collect()
     }
 
     /// Describes this node as a candidate for the next leader.
     fn candidate(&self) -> ElectionCandidate {
         let node = self.node();
-        let last = self.0.raft.data_metrics().borrow_watched().last_log;
+        let last = self.raft.data_metrics().borrow_watched().last_log;
         let keyed = self.member(node).is_some_and(|member| member.keyed);
         let may_lead = self.elections_enabled()
             && self.is_verified()
@@ -355,7 +385,8 @@ impl Consensus {
     }
 
     /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
-    /// about to fire. The timers alone cannot keep that order, because each of them ends with the lease.
+    /// about to fire. The election timeouts alone cannot keep that order: the range of each `ElectionPriority` ends at the length
+    /// of the lease, so the two ranges overlap.
     pub(in crate::consensus) fn outranks_off_site_candidate(&self, from: u64, offered: Option<LogId>) -> bool {
         let own = self.candidate();
         let wait_per_rank = self.timers().leader_silence_max() + self.timers().heartbeat();

@@ -146,6 +146,14 @@ fn hysteresis(cause: LeaderChangeCause, leader_preference: &LeaderPreference) ->
     }
 }
 
+/// A handover that waits until its reason has lasted long enough.
+#[derive(Clone, Copy)]
+struct PendingHandover {
+    to: u64,
+    cause: LeaderChangeCause,
+    since: Instant,
+}
+
 /// Runs the leader's periodic checks for as long as the node runs. It is idle while the node does not lead.
 pub struct LeaderTasks<S> {
     consensus: Consensus,
@@ -162,7 +170,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
 
     /// Runs forever. The future may be dropped at any time.
     pub async fn run(mut self) {
-        let mut due: Option<(u64, LeaderChangeCause, Instant)> = None;
+        let mut due: Option<PendingHandover> = None;
         let mut not_before = Instant::now();
         let mut history = LinkHistory::default();
         loop {
@@ -200,9 +208,9 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                 continue;
             };
             let now = Instant::now();
-            let same = due.filter(|(node, reason, _)| (*node, *reason) == (to, cause));
-            let (_, _, since) = *same.as_ref().unwrap_or(&(to, cause, now));
-            due = Some((to, cause, since));
+            let unchanged = due.filter(|pending| pending.to == to && pending.cause == cause);
+            let since = unchanged.map_or(now, |pending| pending.since);
+            due = Some(PendingHandover { to, cause, since });
             if now < since + hysteresis(cause, &leader_preference) || now < not_before {
                 continue;
             }

@@ -34,7 +34,7 @@ struct LeaderApplyProgress {
 }
 
 impl LeaderApplyProgress {
-    fn next(before: Option<Self>, (term, last, applied): (u64, u64, u64), now: Instant) -> Self {
+    fn next(before: Option<Self>, term: u64, last: u64, applied: u64, now: Instant) -> Self {
         let before = before.filter(|before| before.term == term);
         let inherited = before.map_or(last, |before| before.inherited);
         let has_progress = before.is_none_or(|before| applied > before.applied && applied >= inherited);
@@ -55,9 +55,10 @@ pub async fn watch_for_stalled_leader(consensus: Consensus) {
         sleep(TICK).await;
         let status = consensus.status();
         let now = Instant::now();
-        let seen = (status.term, status.last_index, consensus.progress().index);
-        before = status.is_leader().then(|| LeaderApplyProgress::next(before, seen, now));
-        consensus.0.fitness.set_stalled(before.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now)));
+        let applied = consensus.progress().index;
+        before =
+            status.is_leader().then(|| LeaderApplyProgress::next(before, status.term, status.last_index, applied, now));
+        consensus.fitness.set_stalled(before.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now)));
         // An operator who pauses failover turns elections off.
         if let Some(watch) = before.filter(|_| now >= not_before && consensus.elections_enabled())
             && consensus.step_down_if_stalled(&status, &watch, now).await
@@ -80,7 +81,7 @@ impl Consensus {
         let waited_for = watch.waiting.map_or(0, |(_, last)| last);
         // A voter that is stuck at the same entry would do no better.
         let would_progress = |id: &u64| {
-            let has_applied_more = self.0.fitness.peer_report(*id).is_some_and(|peer| peer.applied > watch.applied);
+            let has_applied_more = self.fitness.peer_report(*id).is_some_and(|peer| peer.applied > watch.applied);
             self.disk_fault(*id).is_none() && (disk.is_some() || has_applied_more)
         };
         let has_log = |id: &u64| status.member(*id).is_some_and(|member| member.matched >= Some(waited_for));
@@ -88,7 +89,10 @@ impl Consensus {
             disk.map_or("its entries make no progress".to_owned(), |disk| format!("its disk {}", disk.describe()));
         if let Some(to) = self.candidates(status).filter(would_progress).find(has_log) {
             tracing::warn!(node = to, cause, "this leader hands over");
-            self.mark_unfit_to_lead(is_stalled && disk.is_none());
+            // Peers see a disk fail and recover. For any other cause, this node must tell them that it is unfit to lead.
+            if is_stalled && disk.is_none() {
+                self.fitness.note_gave_up();
+            }
             match self.transfer_leader(to, now + self.timers().election_max() * 2).await {
                 Ok(()) | Err(TransferError::NotLeader { .. } | TransferError::Stopped) => {}
                 Err(error) => tracing::warn!(node = to, %error, "leadership stays here"),
@@ -102,18 +106,10 @@ impl Consensus {
             return false;
         }
         tracing::warn!(cause, "this leader falls silent, so that the others elect one of themselves");
-        self.mark_unfit_to_lead(true);
+        self.fitness.note_gave_up();
         // The silence must cover this leader's lease, a voter's election timeout, and the election itself.
-        self.0.pacer.pause_appends(status.term, now + self.timers().election_max() * 4);
+        self.pacer.pause_appends(status.term, now + self.timers().election_max() * 4);
         true
-    }
-
-    /// Marks this node as unfit to lead for a while, unless its disk is the cause. Peers see a disk fail and recover, but cannot
-    /// see any other cause.
-    fn mark_unfit_to_lead(&self, is_cause_unknown: bool) {
-        if is_cause_unknown {
-            self.0.fitness.note_gave_up();
-        }
     }
 }
 
@@ -126,7 +122,7 @@ mod tests {
         let (mut now, mut watch) = (Instant::now(), None);
         for (last, applied) in samples {
             now += Duration::from_secs(1);
-            watch = Some(LeaderApplyProgress::next(watch, (7, last, applied), now));
+            watch = Some(LeaderApplyProgress::next(watch, 7, last, applied, now));
         }
         watch.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now))
     }

@@ -21,7 +21,7 @@ use crate::consensus::adapter::types::Metrics;
 use crate::consensus::handle::leader_transfer::{LeadershipEndEvents, TermInstant};
 use crate::consensus::handle::{Consensus, METRICS_POLL_INTERVAL};
 
-/// A term in which this node leads, from its first committed entry on.
+/// A *tenure* is a term in which this node leads and has committed an entry. These are the facts of how it began.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tenure {
     pub term: u64,
@@ -126,7 +126,7 @@ pub struct TenureWatcher {
 
 impl TenureWatcher {
     pub fn watch(consensus: Consensus) -> Self {
-        let metrics = consensus.0.raft.metrics();
+        let metrics = consensus.raft.metrics();
         Self { consensus, metrics, tracker: TenureTracker::default() }
     }
 
@@ -135,7 +135,7 @@ impl TenureWatcher {
         loop {
             let observation = RaftObservation::from_metrics(&self.metrics.borrow_watched());
             let heard = self.consensus.leader_heard_at();
-            let ends = self.consensus.0.transfers.end_events();
+            let ends = self.consensus.transfers.end_events();
             let node = self.consensus.node();
             if let Some(tenure) = self.tracker.observe(node, observation, Instant::now(), heard, ends) {
                 return Some(tenure);

@@ -47,8 +47,13 @@ pub(crate) struct AbridgeState<M> {
 }
 
 impl<M: Abridgeable> AbridgeState<M> {
-    /// Returns the form of `message` to send. The message stays whole unless `may_abridge` is set.
-    pub(crate) fn abridge(&mut self, message: M, may_abridge: bool) -> M {
+    /// Returns the form of `message` to send: abridged if it repeats the previous message, and otherwise whole.
+    pub(crate) fn abridge(&mut self, message: M) -> M {
+        self.abridge_if(message, true)
+    }
+
+    /// As [`Self::abridge`], but without `may_abridge` the message stays whole, and is only remembered.
+    pub(crate) fn abridge_if(&mut self, message: M, may_abridge: bool) -> M {
         if message.is_always_whole() {
             return message;
         }
@@ -86,7 +91,7 @@ impl<M: Abridgeable> AbridgeState<M> {
     pub(crate) fn restore(&mut self, mut message: M) -> Result<M, Status> {
         let steps = take(message.steps());
         if steps.is_empty() {
-            return Ok(self.abridge(message, false));
+            return Ok(self.abridge_if(message, false));
         }
         let unknown = || Status::invalid_argument("an abridged message refers to none before it");
         let (moved, reports) = steps.split_first_chunk::<2>().ok_or_else(unknown)?;
@@ -221,7 +226,7 @@ mod tests {
     #[test]
     fn unchanged_hello_takes_only_a_few_bytes() {
         let (mut memory, reports) = (AbridgeState::default(), [(1, 0), (2, 0), (3, 0)]);
-        let mut bytes = |second, may_abridge| memory.abridge(hello(second, 1, &reports), may_abridge).encoded_len();
+        let mut bytes = |second, may_abridge| memory.abridge_if(hello(second, 1, &reports), may_abridge).encoded_len();
         assert!(bytes(100, true) > 150 && bytes(101, true) <= 18 && bytes(102, false) > 150);
     }
 
@@ -235,7 +240,7 @@ mod tests {
             let (mut sender, mut receiver) = (AbridgeState::default(), AbridgeState::default());
             for (second, (leader, reports, may_abridge)) in (10..).zip(messages) {
                 let sent = hello(second, leader / 7, &Vec::from_iter(reports));
-                let mut received = receiver.restore(sender.abridge(sent.clone(), may_abridge > 0)).unwrap();
+                let mut received = receiver.restore(sender.abridge_if(sent.clone(), may_abridge > 0)).unwrap();
                 received.links.sort_by_key(|report| report.node_id);
                 prop_assert_eq!(received, sent);
             }

@@ -3,8 +3,9 @@
 //! ```text
 //! last message ── heartbeat interval ──► due ── usual delay ──► late: probe ── usual delay + 100 ms ──► suspected
 //! ```
-//! After a false suspicion, this node waits about twice as long as that silence lasted (`links::delays`). On a bad link, the
-//! election timers fire first.
+//! The usual delay is the longest recent delay on that link (`links::delays`), and the diagram has it twice. So after a very late
+//! heartbeat, this node tolerates about twice that lateness before it suspects that leader. On a bad link, the election timers
+//! fire first.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -352,7 +352,7 @@ impl Reachability {
         }
     }
 
-    /// Removes the peers outside `greeted` from this node's own report, because this node no longer calls them.
+    /// Removes the peers outside `targets` from this node's own report, because this node no longer calls them.
     pub(in crate::consensus) fn retain_own(&self, targets: &BTreeSet<u64>) {
         self.response_times().retain(targets);
         if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {

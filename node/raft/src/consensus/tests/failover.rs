@@ -102,7 +102,7 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
     cluster.make_leader_without_elections(1).await;
     cluster.stop(3).await;
     for number in 1..=5 {
-        let pace = &cluster.nodes[&1].consensus.0.pacer;
+        let pace = &cluster.nodes[&1].consensus.pacer;
         let index = cluster.write(2, number).await;
         pace.pause_appends(cluster.term(), deadline());
         cluster.nodes[&2].consensus.wait_applied(index, deadline()).await.unwrap();

@@ -81,7 +81,7 @@ async fn a_leader_without_a_vote_can_hand_over() {
     cluster.make_leader_without_elections(1).await;
     let consensus = cluster.nodes[&1].consensus.clone();
     eventually("a membership that stands", || !consensus.status().is_membership_changing).await;
-    consensus.0.raft.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([1])), true).await.unwrap();
+    consensus.raft.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([1])), true).await.unwrap();
     cluster.write(1, 1).await;
     assert_eq!((voters(&consensus), consensus.is_leader()), (vec![2, 3], true));
     let end = deadline();
@@ -101,7 +101,7 @@ const DEMOTED_NODE: u64 = 4;
 
 /// Whether a joint membership is committed while the second entry of the change has not been proposed.
 fn is_joint_committed(consensus: &Consensus) -> bool {
-    let metrics = consensus.0.raft.metrics();
+    let metrics = consensus.raft.metrics();
     let metrics = metrics.borrow_watched();
     let (last, committed) = (&metrics.membership_config, &metrics.committed_membership_config);
     last.membership().get_joint_config().len() > 1 && last.log_id() == committed.log_id()
@@ -117,12 +117,12 @@ async fn begin_joint_change(cluster: &TestCluster, change: &ChangeMembers<u64, M
             continue;
         }
         let consensus = &cluster.nodes[&leader].consensus;
-        let mut changing = Box::pin(consensus.0.raft.change_membership(change.clone(), true));
+        let mut changing = Box::pin(consensus.raft.change_membership(change.clone(), true));
         // The first poll proposes the first entry. Block Raft meanwhile, or its response could let the same poll propose the
         // second.
         let (release, released) = std::sync::mpsc::channel::<()>();
         let hold = move |_: &RaftState<TypeConfig>| _ = tokio::task::block_in_place(|| released.recv());
-        consensus.0.raft.external_request(hold).await.unwrap();
+        consensus.raft.external_request(hold).await.unwrap();
         poll_fn(|context| {
             assert!(changing.as_mut().poll(context).is_pending(), "an answer without a question");
             Poll::Ready(())
@@ -132,7 +132,7 @@ async fn begin_joint_change(cluster: &TestCluster, change: &ChangeMembers<u64, M
         // Raft responds in order, so this shows whether it accepted the change. A new leader refuses changes before its first
         // commit.
         let is_joint = |state: &RaftState<TypeConfig>| state.membership_state.effective().get_joint_config().len() > 1;
-        let is_taken = consensus.0.raft.with_raft_state(is_joint).await.unwrap();
+        let is_taken = consensus.raft.with_raft_state(is_joint).await.unwrap();
         drop(changing);
         while is_taken && consensus.is_leader() && !is_joint_committed(consensus) {
             assert!(Instant::now() < end, "not within the deadline: a joint membership");

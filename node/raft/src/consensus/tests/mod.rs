@@ -112,7 +112,7 @@ async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
     let leader = cluster.leader().await;
     let other = leader % 3 + 1;
     let [panicked, stopped] = [leader, other].map(|node| cluster.nodes[&node].consensus.wait_for_fatal_error());
-    let asked = cluster.nodes[&leader].consensus.0.raft.external_request(|_| panic!("on purpose")).await;
+    let asked = cluster.nodes[&leader].consensus.raft.external_request(|_| panic!("on purpose")).await;
     asked.unwrap();
     let told = tokio::time::timeout_at(deadline(), panicked).await.expect("it would live on without raft");
     assert!(told.to_string().contains("panicked"), "{told}");
@@ -137,7 +137,7 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
         cluster.write(leader, number).await;
     }
     for node in cluster.nodes.values() {
-        let raft = &node.consensus.0.raft;
+        let raft = &node.consensus.raft;
         let index = cluster.nodes[&leader].consensus.progress().index;
         node.consensus.wait_applied(index, deadline()).await.unwrap();
         raft.trigger().snapshot().await.unwrap();
@@ -343,7 +343,7 @@ async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
     for attempt in 0..10 {
         let leader = cluster.leader().await;
         let term = cluster.term();
-        let in_flight = cluster.nodes[&leader].consensus.0.in_flight.clone();
+        let in_flight = cluster.nodes[&leader].consensus.in_flight.clone();
         let before = cluster.write(leader, 10 * attempt).await;
         let all = in_flight.acquire_many_owned(room).await.unwrap();
         let mut answers = Vec::new();

@@ -32,6 +32,14 @@ impl PeerClock {
     }
 }
 
+/// A node's two clocks as an append or its response carries them, in milliseconds UTC.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::consensus) struct ClockReadings {
+    pub(in crate::consensus) wall_ms: i64,
+    /// The [`SteadyClock`], or 0 if the node has no steady time yet.
+    pub(in crate::consensus) steady_ms: i64,
+}
+
 /// One reading of a peer's clock, and when this node received it.
 #[derive(Clone, Copy)]
 struct ClockSample {
@@ -61,6 +69,11 @@ impl PeerClocks {
     /// This node's time, as it is sent to others, in milliseconds UTC.
     pub fn now_ms(&self) -> i64 {
         self.clock.now().millis()
+    }
+
+    /// Reads this node's own clocks, to send them to a peer.
+    pub(in crate::consensus) fn readings(&self) -> ClockReadings {
+        ClockReadings { wall_ms: self.now_ms(), steady_ms: self.steady.to_wire(tokio::time::Instant::now()) }
     }
 
     /// Returns the steady clock, which ignores jumps of the wall clocks.
@@ -115,7 +128,7 @@ mod tests {
     use plantao_node_base::clock::ScriptedClock;
 
     /// Checks an offset with a tolerance. The scripted clock stands still while the peer's time advances, so an offset may grow
-    /// by the time since `begun`, and by half as much again where half of the round trip is added.
+    /// by the time since `started_at`, and by half as much again where half of the round trip is added.
     fn is_offset_near(offset_ms: i64, from_ms: i64, started_at: Instant) -> bool {
         let passed = i64::try_from(started_at.elapsed().as_millis()).unwrap() + 1;
         (from_ms..=from_ms + 2 * passed).contains(&offset_ms)

@@ -30,7 +30,7 @@ const CALLS_MAX: usize = 256;
 impl Tunnels {
     /// Keeps the control connections that the map names. Never ends, and dropping it closes them.
     pub(super) async fn keep_control_connections(&self, targets: &TunnelTargets) -> Infallible {
-        let mut map = self.0.map.subscribe();
+        let mut map = self.map.subscribe();
         let mut tasks = JoinSet::new();
         let mut running: BTreeMap<String, AbortHandle> = BTreeMap::new();
         loop {
@@ -54,11 +54,11 @@ impl Tunnels {
         loop {
             let connecting = async {
                 let mut connection = self.connect(&address).await?;
-                let listen = Purpose::Listen(Listen { process_id: self.0.process_id });
+                let listen = Purpose::Listen(Listen { process_id: self.process_id });
                 tunnel::request_tunnel(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
                 Ok::<_, ConnectError>(connection)
             };
-            self.0.tls.network().look_up(&address).await;
+            self.tls.network().look_up(&address).await;
             if let Ok(Ok(connection)) = timeout(self.detour_time_max(), connecting).await {
                 let Err(error) = self.listen(connection, &address, &targets).await;
                 debug!(%error, address, "a control connection ended");
@@ -71,8 +71,8 @@ impl Tunnels {
 
     /// Accepts any node at `address`, because the node known there may have been replaced while this node was down.
     async fn connect(&self, address: &str) -> Result<ClientConnection, ConnectError> {
-        let stream = self.0.tls.network().connect(address, None).await.map_err(ConnectError::Tcp)?;
-        tunnel::secure(&self.0.tls, stream, ExpectedServer::AnyNode).await
+        let stream = self.tls.network().connect(address, None).await.map_err(ConnectError::Tcp)?;
+        tunnel::secure(&self.tls, stream, ExpectedServer::AnyNode).await
     }
 
     async fn listen(
@@ -84,7 +84,7 @@ impl Tunnels {
         let (mut incoming, mut outgoing) = tokio::io::split(connection);
         let pings = async {
             loop {
-                let suspended = self.0.map.borrow().is_suspended;
+                let suspended = self.map.borrow().is_suspended;
                 tunnel::send(&mut outgoing, &Control { call_back: None, suspended }).await?;
                 sleep(PING_INTERVAL).await;
             }

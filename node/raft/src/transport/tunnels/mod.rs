@@ -87,7 +87,16 @@ pub struct TunnelMap {
 #[derive(Clone)]
 pub struct Tunnels(Arc<TunnelsState>);
 
-struct TunnelsState {
+impl std::ops::Deref for Tunnels {
+    type Target = TunnelsState;
+
+    fn deref(&self) -> &TunnelsState {
+        &self.0
+    }
+}
+
+/// The state that all clones of [`Tunnels`] share.
+pub struct TunnelsState {
     tls: ClientTls,
     /// Distinguishes this process from another one with the same certificate.
     process_id: u64,
@@ -122,24 +131,24 @@ impl Tunnels {
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
     pub fn set_map(&self, map: TunnelMap) {
         self.latest_routes().retain(|node, _| map.members.contains_key(node));
-        self.0.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
+        self.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
     }
 
     /// The nodes that keep a control connection here.
     pub fn control_connected_nodes(&self) -> BTreeSet<u64> {
-        self.0.callbacks.nodes()
+        self.callbacks.nodes()
     }
 
     pub fn round_trips(&self) -> &RoundTrips {
-        &self.0.round_trips
+        &self.round_trips
     }
 
     fn detour_time_max(&self) -> Duration {
-        DETOUR_TIME_MIN + self.0.round_trips.longest() * DETOUR_ROUND_TRIPS
+        DETOUR_TIME_MIN + self.round_trips.longest() * DETOUR_ROUND_TRIPS
     }
 
     pub(super) fn tls(&self) -> &ClientTls {
-        &self.0.tls
+        &self.tls
     }
 
     /// Returns the route of the latest connection to `node`.
@@ -162,9 +171,9 @@ impl Tunnels {
         options: &ChannelOptions,
     ) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
-        let connect_timeout = options.connect_timeout + self.0.round_trips.to_peer(node);
+        let connect_timeout = options.connect_timeout + self.round_trips.to_peer(node);
         let options = &ChannelOptions { connect_timeout, ..options.clone() };
-        let direct = async { Ok((self.0.tls.dial(&target, options).await?, RouteKind::Direct)) };
+        let direct = async { Ok((self.tls.dial(&target, options).await?, RouteKind::Direct)) };
         // A slow direct link must not lose to a detour, so it gets its whole timeout as a head start if it worked last time.
         let head_start =
             if self.route(node) == RouteKind::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
@@ -175,18 +184,18 @@ impl Tunnels {
     }
 
     async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, RouteKind), ConnectError> {
-        let mut relays = self.0.map.borrow().relays.get(&node).cloned().unwrap_or_default();
+        let mut relays = self.map.borrow().relays.get(&node).cloned().unwrap_or_default();
         let used = self.route(node).relay();
         relays.sort_by_key(|relay| Some(*relay) != used);
-        let reverse = self.0.callbacks.has_control_connection(node).then_some(RouteKind::Reverse);
+        let reverse = self.callbacks.has_control_connection(node).then_some(RouteKind::Reverse);
         let routes = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(RouteKind::Relayed));
         let attempt = |route: RouteKind| -> BoxedFuture<'_, _> {
             Box::pin(async move {
                 let stream = match route.relay() {
                     Some(relay) => self.open_through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
-                    None => self.0.callbacks.request_callback(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
+                    None => self.callbacks.request_callback(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
                 };
-                Ok((self.0.tls.secure(stream, ExpectedServer::Node(node)).await?, route))
+                Ok((self.tls.secure(stream, ExpectedServer::Node(node)).await?, route))
             })
         };
         let connecting = first_of(routes.map(attempt).collect(), DETOUR_HEAD_START);
@@ -203,10 +212,10 @@ impl Tunnels {
         send_buffer_bytes: Option<u32>,
     ) -> Result<Stream, ConnectError> {
         let stream = match self.needs_callback(relay) {
-            true => self.0.callbacks.request_callback(relay, Port::Peer).await,
+            true => self.callbacks.request_callback(relay, Port::Peer).await,
             false => self.call(relay, send_buffer_bytes).await,
         };
-        let connection = tunnel::secure(&self.0.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
+        let connection = tunnel::secure(&self.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
         tunnel::open(connection.await?, node, port).await
     }
 
@@ -216,7 +225,7 @@ impl Tunnels {
     /// The node is not reached, or keeps that port closed.
     pub async fn open_to_port(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
         match self.needs_callback(node) {
-            true => self.0.callbacks.request_callback(node, port).await.map_err(ConnectError::Tcp),
+            true => self.callbacks.request_callback(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.
             false => self.open_through(node, node, port, None).await,
         }
@@ -224,17 +233,17 @@ impl Tunnels {
 
     /// Whether to reach `node` through a callback instead of dialling it.
     fn needs_callback(&self, node: u64) -> bool {
-        self.0.callbacks.has_control_connection(node) && self.latest_routes().get(&node) != Some(&RouteKind::Direct)
+        self.callbacks.has_control_connection(node) && self.latest_routes().get(&node) != Some(&RouteKind::Direct)
     }
 
     /// Opens a connection without TLS to a member's address.
     async fn call(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
-        let address = self.0.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
-        self.0.tls.network().connect(&address, send_buffer_bytes).await
+        let address = self.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
+        self.tls.network().connect(&address, send_buffer_bytes).await
     }
 
     fn latest_routes(&self) -> MutexGuard<'_, BTreeMap<u64, RouteKind>> {
-        self.0.latest_routes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.latest_routes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

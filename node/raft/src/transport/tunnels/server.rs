@@ -80,7 +80,7 @@ impl TunnelSession {
         if let Err(refusal) = self.check(&purpose) {
             return respond(&mut connection, refusal).await;
         }
-        let callbacks = &self.tunnels.0.callbacks;
+        let callbacks = &self.tunnels.callbacks;
         let node = self.caller.identity.node_id().unwrap_or_default();
         let serving = async {
             match purpose {
@@ -127,12 +127,12 @@ impl TunnelSession {
 
     fn check(&self, purpose: &Purpose) -> Result<(), &'static str> {
         self.layer.check_certificate(&self.caller).map_err(|_| "the certificate is not valid any more")?;
-        let map = self.tunnels.0.map.borrow();
+        let map = self.tunnels.map.borrow();
         authorize(&self.caller.identity, purpose, self.own_node_id(), |node| map.members.contains_key(&node))
     }
 
     fn own_node_id(&self) -> Option<u64> {
-        self.tunnels.0.tls.credentials().leaf().identity.node_id()
+        self.tunnels.tls.credentials().leaf().identity.node_id()
     }
 }
 
