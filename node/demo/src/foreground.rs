@@ -1,5 +1,5 @@
 //! `demo` without `--once`: keeps a cluster with a clinic's data running, and prints what to try. It restarts a node or web app
-//! that the visitor kills, and lets the visitor cut a unit off ([`super::internet`]).
+//! that the visitor kills, and lets the visitor cut a unit off ([`super::link_switches`]).
 
 use super::control_room::{ControlRoom, DemoParts, Guide};
 use super::link_switches::LinkSwitches;

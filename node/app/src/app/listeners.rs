@@ -57,19 +57,14 @@ impl Listeners {
         &self.stopping
     }
 
-    /// Sets the handler for new requests on the public port. Requests in progress finish on the old handler.
-    pub(super) fn public(&mut self, handler: Handler) {
-        self.public.open(metered(&self.budgets, Plane::Public, handler), &mut self.servers, &self.stopping);
-    }
-
-    /// Sets the handler for new requests on the admin port.
-    pub(super) fn admin(&mut self, handler: Handler) {
-        self.admin.open(metered(&self.budgets, Plane::Admin, handler), &mut self.servers, &self.stopping);
-    }
-
-    /// Sets the handler for new requests on the peer port.
-    pub(super) fn peer(&mut self, handler: Handler) {
-        self.peer.open(metered(&self.budgets, Plane::Peer, handler), &mut self.servers, &self.stopping);
+    /// Sets the handler for new requests on a plane's port. Requests in progress finish on the old handler.
+    pub(super) fn set_handler(&mut self, plane: Plane, handler: Handler) {
+        let listener = match plane {
+            Plane::Public => &mut self.public,
+            Plane::Admin => &mut self.admin,
+            Plane::Peer => &mut self.peer,
+        };
+        listener.open(metered(&self.budgets, plane, handler), &mut self.servers, &self.stopping);
     }
 
     /// Drops all handlers. Until new ones are set, each request is refused with the advice to try another node.

@@ -86,11 +86,11 @@ const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
 /// The addresses that a node listens on, with the actual ports where the configuration says port 0.
 #[derive(Clone, Copy, Debug)]
 pub struct Addresses {
-    /// For programs and people of the units.
+    /// The address that the units' programs and web apps call.
     pub public: SocketAddr,
-    /// For operators.
+    /// The address that operators call.
     pub admin: SocketAddr,
-    /// For nodes.
+    /// The address that other nodes call.
     pub peer: SocketAddr,
 }
 
@@ -157,6 +157,7 @@ impl App {
         let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
         let stopping = CancellationToken::new();
         let mut tasks = Supervisor::new(report.clone(), stopping.clone());
+
         let invitations =
             Invitations::new(Arc::clone(&tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
         let tunnels =
@@ -168,6 +169,7 @@ impl App {
         );
         let intake = GatewayIntake { visitors, takes_programs: tunnel_targets.public.is_some() };
         tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, tunnel_targets));
+
         let listener = |acceptor, plane, counts| {
             Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
         };
@@ -180,62 +182,21 @@ impl App {
             report.clone(),
             stopping.clone(),
         );
+
         let metrics = match config.listen.metrics {
             Some(address) => Some(MetricsServer::bind(address).await?),
             None => None,
         };
         let server = metrics.clone();
         tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
+
         let health = HealthReporter::new();
         let (core, verification_phase) =
             verifying::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
         tasks.hold_until_served(Arc::clone(core.consensus.levels()));
-        let journal = open_journal(config, &core)?;
-        let requests = Requests::new(RequestParts {
-            node: core.identity.node,
-            consensus: core.consensus.clone(),
-            forwarder: core.forwarder.clone(),
-            state: Arc::clone(&core.state),
-            keyring: Arc::clone(&core.keyring),
-            journal,
-            clock: clock.clone(),
-            entropy: core.entropy.clone(),
-            requests_max: config.limits.requests_max,
-            treats_within: config.people.treats_within,
-            outbox: Outbox::new(
-                config.outbox.clone(),
-                OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
-            ),
-        });
-        requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
-        // Before any call is served, so that no reception client misses what it entered. If this fails, the delivery tries again
-        // and says why.
-        if !core.keyring.is_sealed() {
-            let _ = OutboxRequests::new(&requests).load_outbox().await;
-        }
-        let bandwidth =
-            Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());
-        let registration = DirectoryRegistration {
-            requests: requests.clone(),
-            identity: core.tls.identity(),
-            chunks: LocalChunks::new(core.identity.node, Arc::clone(&core.state)),
-            options: DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
-            is_configured: config.chunks.directory.is_some(),
-            workers: config.chunks.workers,
-            medium: config.node.medium.clone(),
-            clock: clock.clone(),
-            entropy: core.entropy.clone(),
-            observer: platform.storage.chunks(),
-        };
-        registration.open().await;
-        let images = Images::new(ImageParts {
-            requests: requests.clone(),
-            identity: core.tls.identity(),
-            chunks: registration.chunks.clone(),
-            peers: ChunkPeers::new(core.cluster_identity(), core.consensus.clone(), core.channels.clone(), bandwidth),
-            entropy: core.entropy.clone(),
-            thumbnailer: platform.thumbnailer.clone(),
-        });
+
+        let requests = open_request_layer(config, platform, &core).await?;
+        let (images, registration) = open_images(config, platform, &core, &requests).await;
         let evidence = OwnEvidence::new(
             Arc::clone(&core.state),
             config.node.data_dir.clone(),
@@ -285,6 +246,7 @@ impl App {
             archive_peers.clone(),
             node_actor(&core.tls.identity()),
         );
+
         let (restart, restart_orders) = mpsc::channel(1);
         let mut app = Self {
             core,
@@ -313,6 +275,7 @@ impl App {
             web_settings: watch::Sender::default(),
             metrics,
         };
+
         app.serve(config, health, recoverer, invitations, intake, started)?;
         drop(verification_phase);
         app.start_tasks(config, started)?;
@@ -396,12 +359,12 @@ impl App {
         self.restart_orders.take()
     }
 
-    /// Returns where the process puts the variables of `web.env`.
+    /// Returns the channel in which the process publishes the variables of `web.env`.
     pub fn web_settings(&self) -> watch::Sender<BTreeMap<String, String>> {
         self.web_settings.clone()
     }
 
-    /// Returns where the process notes whether it would start again. Otherwise the node does not count as a spare.
+    /// Returns the place where the process records whether a restart would succeed. Without that, the node is no spare.
     pub fn start_check(&self) -> Arc<StartCheck> {
         Arc::clone(&self.start_check)
     }
@@ -426,6 +389,70 @@ impl App {
             info!("node stopped");
         })
     }
+}
+
+async fn open_request_layer(config: &Config, platform: &Platform, core: &Core) -> anyhow::Result<Requests> {
+    let journal = open_journal(config, core)?;
+    let requests = Requests::new(RequestParts {
+        node: core.identity.node,
+        consensus: core.consensus.clone(),
+        forwarder: core.forwarder.clone(),
+        state: Arc::clone(&core.state),
+        keyring: Arc::clone(&core.keyring),
+        journal,
+        clock: platform.clock.clone(),
+        entropy: core.entropy.clone(),
+        requests_max: config.limits.requests_max,
+        treats_within: config.people.treats_within,
+        outbox: Outbox::new(
+            config.outbox.clone(),
+            OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
+        ),
+    });
+    requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
+    // The outbox is loaded before any call is served, so that reception sees the provisional work that it entered. After a
+    // failure, the delivery task loads it again and logs the cause.
+    if !core.keyring.is_sealed() {
+        let _ = OutboxRequests::new(&requests).load_outbox().await;
+    }
+    Ok(requests)
+}
+
+/// Opens the chunk directory. The caller must run the returned registration, or the node issues no receipts.
+async fn open_images(
+    config: &Config,
+    platform: &Platform,
+    core: &Core,
+    requests: &Requests,
+) -> (Images, DirectoryRegistration) {
+    let bandwidth = Bandwidth::new(
+        config.links.caps.clone(),
+        config.links.zone.clone(),
+        platform.clock.clone(),
+        core.consensus.clone(),
+    );
+    let registration = DirectoryRegistration {
+        requests: requests.clone(),
+        identity: core.tls.identity(),
+        chunks: LocalChunks::new(core.identity.node, Arc::clone(&core.state)),
+        options: DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
+        is_configured: config.chunks.directory.is_some(),
+        workers: config.chunks.workers,
+        medium: config.node.medium.clone(),
+        clock: platform.clock.clone(),
+        entropy: core.entropy.clone(),
+        observer: platform.storage.chunks(),
+    };
+    registration.open().await;
+    let images = Images::new(ImageParts {
+        requests: requests.clone(),
+        identity: core.tls.identity(),
+        chunks: registration.chunks.clone(),
+        peers: ChunkPeers::new(core.cluster_identity(), core.consensus.clone(), core.channels.clone(), bandwidth),
+        entropy: core.entropy.clone(),
+        thumbnailer: platform.thumbnailer.clone(),
+    });
+    (images, registration)
 }
 
 fn chunk_maintenance_options(config: &Config) -> MaintenanceOptions {

@@ -41,7 +41,7 @@ use std::sync::Arc;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-/// The components below the services. `init` needs them too.
+/// A node's storage, keys and Raft, without its services. `init` uses them too.
 pub struct Core {
     /// The lock on the data directory, held for as long as the node lives.
     lock: DirectoryLock,

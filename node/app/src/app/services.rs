@@ -287,7 +287,8 @@ impl App {
         );
         let forwarder = self.find_forward_target();
         let local = refuse_until_served(&self.core.consensus, local);
-        self.listeners.public(forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
+        self.listeners
+            .set_handler(Plane::Public, forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
         Ok(routes.with(public::condition(condition)))
     }
 
@@ -379,7 +380,7 @@ impl App {
             .with(admin::health(health))
             .with(admin::lead(leadership))
             .with(admin::certificate(certificates));
-        self.listeners.admin(refuse_until_served(&self.core.consensus, services_of(routes)));
+        self.listeners.set_handler(Plane::Admin, refuse_until_served(&self.core.consensus, services_of(routes)));
         Ok(notices)
     }
 
@@ -449,8 +450,9 @@ impl App {
             .with(peer::join(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
         let forwarded =
-            ForwardedRequests::new(authorizer, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
-        self.listeners.peer(refuse_until_served(&self.core.consensus, forwarded.wrap(services_of(routes))));
+            ForwardedRequests::new(authorizer, self.core.consensus.clone(), self.layer(Plane::Public), meter, public);
+        self.listeners
+            .set_handler(Plane::Peer, refuse_until_served(&self.core.consensus, forwarded.wrap(services_of(routes))));
     }
 
     fn prover(&self) -> Prover {

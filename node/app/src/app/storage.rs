@@ -3,10 +3,9 @@
 //!
 //! ```text
 //! log ─► snapshots found ─► state opened ─► rows and newest snapshot read
-//!          in time ─────► Raft
-//!          still at it ─► Raft, which applies nothing ─┬► verified: it applies, and may lead
-//!                                                      └► not as they were written: Raft stops, they are rebuilt, it starts
-//! again
+//!          done in time ──► Raft
+//!          still reading ─► Raft, which applies nothing ─┬► verified: Raft applies, and may lead
+//!                                                        └► damaged: Raft stops, the rows are rebuilt, Raft restarts
 //! ```
 
 use super::platform::Storage;
@@ -39,7 +38,7 @@ const VERIFY_WAIT: Duration = Duration::from_millis(700);
 /// damage that the start finds needs no restart.
 const ROWS_AT_ONCE_MAX: u64 = 200_000;
 
-/// How a start treats the rows.
+/// When a start verifies the rows, or whether it rebuilds them.
 pub(super) enum RowVerification {
     /// The rows are verified before Raft starts.
     BeforeRaft,

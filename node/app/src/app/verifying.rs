@@ -3,9 +3,9 @@
 //!
 //! ```text
 //! peer plane    Raft, forwarding to the leader, Hello, and whether the leader's process has ended
-//!                                                          everything else: refused with how far it is
+//!                                                          everything else: refused, with the progress
 //! public plane  requests go to a verified node with keys   health: not serving, so that a rolling update waits
-//! admin plane   refused with how far it is
+//! admin plane   refused, with the progress
 //! ```
 
 use super::Platform;
@@ -19,7 +19,7 @@ use anyhow::{Context, bail};
 use plantao_node_ops::tasks::Supervisor;
 use plantao_node_ops::telemetry::grpc_health::HealthPublisher;
 use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
-use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
+use plantao_node_raft::transport::{PeerChannels, Plane, TlsReloader, Tunnels};
 use plantao_node_store::storage::open_state::VerifyError;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::peer::v1::{forward_service_server, raft_service_server, succession_service_server};
@@ -175,29 +175,38 @@ impl VerificationPhase {
             succession_service_server::SERVICE_NAME,
             forward_service_server::SERVICE_NAME,
         ];
-        listeners.peer(Arc::new(move |request| {
-            let service = request.uri().path().split('/').nth(1);
-            if service.is_some_and(|service| served.contains(&service)) {
-                return peers(request);
-            }
-            let refusal = starting_status(describe_progress(&unready)).into_http();
-            Box::pin(async move { refusal })
-        }));
+        listeners.set_handler(
+            Plane::Peer,
+            Arc::new(move |request| {
+                let service = request.uri().path().split('/').nth(1);
+                if service.is_some_and(|service| served.contains(&service)) {
+                    return peers(request);
+                }
+                let refusal = starting_status(describe_progress(&unready)).into_http();
+                Box::pin(async move { refusal })
+            }),
+        );
 
         let health =
             handler_for(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
         let forwarder = RequestForwarder::new(local_identity, core.channels.clone(), target, trust.clone());
-        listeners.public(Arc::new(move |request| {
-            if request.uri().path().starts_with(HEALTH) {
-                return health(request);
-            }
-            let forwarder = forwarder.clone();
-            Box::pin(async move { forwarder.forward(request).await })
-        }));
-        listeners.admin(Arc::new(move |_| {
-            let refusal = starting_status(describe_progress(&trust)).into_http();
-            Box::pin(async move { refusal })
-        }));
+        listeners.set_handler(
+            Plane::Public,
+            Arc::new(move |request| {
+                if request.uri().path().starts_with(HEALTH) {
+                    return health(request);
+                }
+                let forwarder = forwarder.clone();
+                Box::pin(async move { forwarder.forward(request).await })
+            }),
+        );
+        listeners.set_handler(
+            Plane::Admin,
+            Arc::new(move |_| {
+                let refusal = starting_status(describe_progress(&trust)).into_http();
+                Box::pin(async move { refusal })
+            }),
+        );
         Self { stopping, tasks, target_search }
     }
 

@@ -132,7 +132,7 @@ impl Agenda<'_> {
         {
             for block in blocks(view, resource, days)? {
                 let reason = if sees_agenda_texts(actor, unit) {
-                    self.directory(unit, block.id.as_bytes(), &block.reason)?.name
+                    self.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name
                 } else {
                     String::new()
                 };

@@ -52,8 +52,8 @@ writes! {
         let message = request.get_ref();
         let unit = common::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
         let days = common::interval(message.from_ms, message.to_ms).map_err(to_status)?;
-        let blocks = convert::blocks(Agenda::new(&self.0).list_blocks(&actor, unit, days).await.map_err(to_status)?);
-        Ok(Response::new(v1::ListBlocksResponse { as_of: common::as_of(&reading, self.0.node()), blocks }))
+        let blocks = convert::blocks(Agenda::new(&self.requests).list_blocks(&actor, unit, days).await.map_err(to_status)?);
+        Ok(Response::new(v1::ListBlocksResponse { as_of: common::as_of(&reading, self.requests.node()), blocks }))
     }
 
     async fn find_free_times(

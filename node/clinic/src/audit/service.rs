@@ -23,10 +23,12 @@ impl rpc::public::AuditService for PublicServices {
             module: convert::module_filter(message.module).map_err(to_status)?,
             unit: common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?,
         };
-        let page =
-            Audit::new(&self.0).audit_trail(&actor, filter, message.from_sequence, size).await.map_err(to_status)?;
+        let page = Audit::new(&self.requests)
+            .audit_trail(&actor, filter, message.from_sequence, size)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::ListEntriesResponse {
-            as_of: common::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.requests.node()),
             entries: page.entries.iter().map(convert::audit_entry).collect(),
             next_sequence: page.next_sequence,
         }))
@@ -37,9 +39,9 @@ impl rpc::public::AuditService for PublicServices {
         request: Request<v1::VerifyTrailRequest>,
     ) -> Result<Response<v1::VerifyTrailResponse>, Status> {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let check = Audit::new(&self.0).check_audit_trail(&actor, reading.index).await.map_err(to_status)?;
+        let check = Audit::new(&self.requests).check_audit_trail(&actor, reading.index).await.map_err(to_status)?;
         Ok(Response::new(v1::VerifyTrailResponse {
-            as_of: common::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.requests.node()),
             entries: check.entries,
             whole: check.broken_at == 0,
             broken_at: check.broken_at,
@@ -56,12 +58,12 @@ impl rpc::public::AuditService for PublicServices {
         let patient = common::patient_id("patient_id", &patient_id).map_err(to_status)?;
         let question =
             AccessQuery { patient, since: common::time("since_ms", since_ms).map_err(to_status)?, after_sequence };
-        let found = Audit::new(&self.0).accesses(&actor, question).await.map_err(to_status)?;
+        let found = Audit::new(&self.requests).accesses(&actor, question).await.map_err(to_status)?;
         Ok(Response::new(v1::ListAccessesResponse {
-            as_of: common::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.requests.node()),
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access).collect(),
-            gaps: common::gaps(Audit::new(&self.0).gaps_of_accesses(&actor, patient).map_err(to_status)?),
+            gaps: common::gaps(Audit::new(&self.requests).gaps_of_accesses(&actor, patient).map_err(to_status)?),
         }))
     }
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// Limit on the entries that one call scans. A selective filter therefore ends a page early.
 const SCAN_MAX: usize = 20_000;
 const SCAN_PAGE: usize = 1_000;
-/// Entries that a watch reads at once.
+/// The number of audit entries that a watch reads at once.
 const WATCH_PAGE: usize = 256;
 
 /// The modules whose audit entries are changes. Entries in [`Module::Audit`] are reads.

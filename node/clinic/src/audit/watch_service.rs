@@ -28,17 +28,23 @@ impl rpc::public::ChangeService for PublicServices {
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
         let who = caller(&request)?;
-        let actor = Calls::new(&self.0).caller(&who).await.map_err(to_status)?;
+        let actor = Calls::new(&self.requests).caller(&who).await.map_err(to_status)?;
         let message = request.into_inner();
         let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let modules = convert::module_filters(&message.modules).map_err(to_status)?;
-        Audit::new(&self.0).authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
-        let place = self.1.admit(*actor.id.as_bytes())?;
-        let applied = self.0.consensus().progress().index;
+        Audit::new(&self.requests).authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
+        let place = self.watches.admit(*actor.id.as_bytes())?;
+        let applied = self.requests.consensus().progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
-        let following = Audit::new(&self.0).watch(actor, unit, modules, from_index);
-        let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.stopping.clone() };
+        let following = Audit::new(&self.requests).watch(actor, unit, modules, from_index);
+        let watcher = Watcher {
+            who,
+            requests: self.requests.clone(),
+            following,
+            sender,
+            stopping: self.watches.stopping.clone(),
+        };
         work::spawn(watcher.run(from_index));
         // The stream holds the watch's slot, so the slot stays taken while events are queued, even after the watcher task has
         // ended.

@@ -15,19 +15,19 @@ impl rpc::public::BatchService for PublicServices {
         request: Request<v1::WriteBatchRequest>,
     ) -> Result<Response<v1::WriteBatchResponse>, Status> {
         let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
-        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
+        let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let grouping = super::convert::grouping(message).map_err(to_status)?;
         let draft = |(number, write)| {
             super::convert::draft(write).map_err(|error| with_write_position(number, &to_status(error)))
         };
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
         let answers =
-            Batches::new(&self.0).write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
+            Batches::new(&self.requests).write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
         let mut outcomes = Vec::with_capacity(drafts.len());
         for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
             let is_kept = match draft {
                 BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
-                    Drafts::new(&self.0).has_same_content(written.index, draft).await
+                    Drafts::new(&self.requests).has_same_content(written.index, draft).await
                 }
                 _ => None,
             };

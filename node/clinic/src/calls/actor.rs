@@ -27,7 +27,7 @@ impl Calls<'_> {
     /// response will reflect.
     ///
     /// # Errors
-    /// As `Requests::settle` and [`Self::caller`].
+    /// As `Requests::wait_for_consistency` and [`Self::caller`].
     pub async fn begin_read(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext, Error> {
         let reading = self.wait_for_consistency(consistency).await?;
         Ok((self.caller(caller).await?, reading))
@@ -62,15 +62,10 @@ impl Calls<'_> {
 
     async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
         let (actor, now) = (self.own_actor(caller), self.consensus().cluster_time());
-        let own = node_envelope(self.node(), actor, Command::NoteName(name), now, &*self.0.parts.entropy);
+        let own = node_envelope(self.node(), actor, Command::NoteName(name), now, self.entropy());
         let header = RequestHeader { request_id: own.request_id, not_after: own.not_after };
-        match self
-            .send_or_queue(
-                caller,
-                PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) },
-            )
-            .await
-        {
+        let prepared = PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) };
+        match self.send_or_queue(caller, prepared).await {
             Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
             Err(error) => Err(error),
         }
@@ -96,23 +91,27 @@ impl Calls<'_> {
                 )
             }
         };
-        let limit = match &caller.leaf.identity {
-            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
-            _ => None,
-        };
-        let unit =
-            caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?.or(limit).or(units.first().copied());
-        if unit.is_some_and(|unit| {
-            !(units.is_empty() || units.contains(&unit)) || limit.is_some_and(|limit| limit != unit)
-        }) {
-            return Err(Error::Denied);
-        }
+        let unit = self.acting_unit(caller, &units)?;
         Ok(Actor {
             id,
             role,
             unit,
             via_program: Some(ViaProgram { program, is_asserted: matches!(named, CallerCredential::Asserted { .. }) }),
         })
+    }
+
+    /// Returns the unit in which a person acts: the one that the call names, else the certificate's, else the person's first.
+    /// Both the certificate and the person must be allowed there. An empty `person_units` allows every unit.
+    fn acting_unit(&self, caller: &Caller, person_units: &[UnitId]) -> Result<Option<UnitId>, Error> {
+        let certificate_unit = match &caller.leaf.identity {
+            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
+            _ => None,
+        };
+        let named_unit = caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?;
+        let Some(unit) = named_unit.or(certificate_unit).or(person_units.first().copied()) else { return Ok(None) };
+        let person_allows = person_units.is_empty() || person_units.contains(&unit);
+        let certificate_allows = certificate_unit.is_none_or(|allowed| allowed == unit);
+        if person_allows && certificate_allows { Ok(Some(unit)) } else { Err(Error::Denied) }
     }
 
     pub(crate) fn own_actor(&self, caller: &Caller) -> Actor {

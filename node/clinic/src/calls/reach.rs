@@ -28,7 +28,8 @@ pub(crate) struct ObjectFacts {
 }
 
 impl ObjectFacts {
-    /// Reads an object's head. Also returns `None` for an erased patient's objects, whose rows are deleted shortly after the key.
+    /// Reads the facts from an object's row. Also returns `None` for an erased patient's objects, whose rows are deleted
+    /// shortly after the key.
     pub(crate) fn of(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
         let head = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
         let found = match object {

@@ -12,11 +12,11 @@ use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::{Command, ImportId, Outcome, Rejection, RequestId};
 
 impl Calls<'_> {
-    /// Encrypts a draft, proposes it, and waits for the outcome. `canonical` is the whole request as it arrived, so that a retry
-    /// with different content is detected. The method and the caller count as part of the request.
+    /// Encrypts a draft, proposes it, and waits for the outcome. The content tag covers the request's bytes, its method and its
+    /// actor, so that the rules detect a request id that is reused for a different request.
     ///
     /// # Errors
-    /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
+    /// See [`Error`]. After any error except [`Error::Unknown`], the write has had no effect.
     pub fn write<'a>(
         &'a self,
         caller: &'a Caller,
@@ -32,44 +32,66 @@ impl Calls<'_> {
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
             let prepared = PreparedWrite { header, tag, actor, draft };
-            let written = match caller.accepts_provisional {
-                true => Box::pin(self.send_or_queue(caller, prepared)).await,
-                false => Calls::new(&self.without_forecast()).send(prepared, caller.import).await,
+            let written = if caller.accepts_provisional {
+                Box::pin(self.send_or_queue(caller, prepared)).await
+            } else {
+                Calls::new(&self.without_forecast()).send(prepared, caller.import).await
             };
             match written {
-                // A read at the read index found the rejection. It is the same outcome as from the log, without an entry.
+                // Building the command found the rejection in this node's rows. The caller gets it as an ordinary outcome.
                 Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
                 other => other,
             }
         })
     }
 
-    pub(crate) async fn send_or_queue(&self, caller: &Caller, offer: PreparedWrite) -> Result<WriteResult, Error> {
-        match OutboxRequests::new(self).offer(caller, offer).await? {
+    /// Puts the write into the outbox if the outbox takes it, and otherwise proposes it.
+    pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult, Error> {
+        match OutboxRequests::new(self).offer(caller, prepared).await? {
             OutboxDecision::Answered(written) => Ok(written),
-            OutboxDecision::Passed(offer) => Calls::new(&self.without_forecast()).send(*offer, caller.import).await,
+            OutboxDecision::Passed(prepared) => {
+                Calls::new(&self.without_forecast()).send(*prepared, caller.import).await
+            }
         }
     }
 
     pub(crate) async fn send(&self, prepared: PreparedWrite, import: Option<ImportId>) -> Result<WriteResult, Error> {
         let PreparedWrite { header, tag, actor, mut draft } = prepared;
         HiddenFields::new(self).keep_hidden_members(&actor, import, &mut draft).await?;
-        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
+        let creates_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. });
+        let draft_for_resend = creates_key.then(|| Box::new(draft.clone()));
+
         let command = Drafts::new(self).command(draft).await?;
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
         }
         let written = self.propose(envelope(self.node(), header, tag, actor, command.within_import(import))).await?;
-        let is_key_outdated = written.outcome == Outcome::Rejected(Rejection::Invalid { field: Field::Content });
-        let draft = match with_new_key {
-            Some(draft) if is_key_outdated => draft,
-            _ => return Ok(written),
-        };
-        // A rotation has ended the epoch of the new key. The first request id keeps its rejection, so the write is resent under
-        // another id. A retry by the caller comes here again, and then finds the registration.
-        self.wait_until_applied(written).await?;
-        let command = Box::pin(Drafts::new(self).command(*draft)).await?.within_import(import);
-        let header = RequestHeader { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
+
+        match draft_for_resend {
+            Some(draft) if is_key_outdated(&written) => {
+                self.wait_until_applied(written).await?;
+                let prepared = PreparedWrite { header, tag, actor, draft: *draft };
+                Box::pin(self.resend_after_key_rotation(prepared, import)).await
+            }
+            _ => Ok(written),
+        }
+    }
+
+    /// Encrypts a registration again, with a key of the current epoch. The first request id keeps its rejection, so the write
+    /// gets a new id. A retry by the caller comes here again, and then finds the registration.
+    async fn resend_after_key_rotation(
+        &self,
+        prepared: PreparedWrite,
+        import: Option<ImportId>,
+    ) -> Result<WriteResult, Error> {
+        let PreparedWrite { header, tag, actor, draft } = prepared;
+        let command = Drafts::new(self).command(draft).await?.within_import(import);
+        let header = RequestHeader { request_id: RequestId::from_bytes(random(self.entropy())), ..header };
         self.propose(envelope(self.node(), header, tag, actor, command)).await
     }
+}
+
+/// Whether the rules rejected a registration because a key rotation has ended the epoch of its new key.
+fn is_key_outdated(written: &WriteResult) -> bool {
+    written.outcome == Outcome::Rejected(Rejection::Invalid { field: Field::Content })
 }

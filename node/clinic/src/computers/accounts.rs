@@ -72,7 +72,7 @@ impl ComputerAccounts<'_> {
     pub async fn add_computer_draft(&self, new: NewComputer) -> Result<Draft, Error> {
         let NewComputer { name, unit, quota_bytes, every_ms } = new;
         self.catch_up().await?;
-        let id = ComputerId::from_bytes(random(&*self.0.parts.entropy));
+        let id = ComputerId::from_bytes(random(self.entropy()));
         let account = self.new_account((unit, id), 1, self.new_password()).await?;
         Ok(Draft::Plain(Command::AddComputer(AddComputer {
             computer: name,
@@ -138,7 +138,7 @@ impl ComputerAccounts<'_> {
     }
 
     fn new_password(&self) -> String {
-        HEXLOWER.encode(&random::<20>(&*self.0.parts.entropy))
+        HEXLOWER.encode(&random::<20>(self.entropy()))
     }
 
     async fn new_account(

@@ -23,7 +23,7 @@ impl Directory<'_> {
         self.authorize_read(actor, Module::Directory, None, Object::Many, None).await?;
         let found = rows::units(&**self.state(), after, limit)?;
         let opened = found.into_iter().map(|(id, row)| {
-            let content = self.directory(id, id.as_bytes(), &row.content)?;
+            let content = self.decrypt_directory(id, id.as_bytes(), &row.content)?;
             Ok((id, row, content))
         });
         opened.collect()
@@ -43,7 +43,7 @@ impl Directory<'_> {
         self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
         let found = rows::practitioners(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
-            Ok((*id, row.unit, self.directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+            Ok((*id, row.unit, self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
         });
         opened.collect()
     }
@@ -62,7 +62,7 @@ impl Directory<'_> {
         self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
         let found = rows::rooms(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
-            Ok((*id, row.unit, self.directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+            Ok((*id, row.unit, self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
         });
         opened.collect()
     }

@@ -25,10 +25,10 @@ writes! {
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
         let (size, token) = common::page(request.get_ref().page.as_ref()).map_err(to_status)?;
         let after = common::optional(&token, |t| common::unit_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.0).units(&actor, after, size).await.map_err(to_status)?;
+        let found = Directory::new(&self.requests).units(&actor, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let zones = convert::zones(&**self.0.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
-        let as_of = common::as_of(&reading, self.0.node());
+        let zones = convert::zones(&**self.requests.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
+        let as_of = common::as_of(&reading, self.requests.node());
         let units = found.into_iter().map(|(id, row, content)| convert::unit(id, &row, content)).collect();
         Ok(Response::new(v1::ListUnitsResponse { as_of, units, next_page_token, zones }))
     }
@@ -42,10 +42,10 @@ writes! {
         let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
         let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let after = common::optional(&token, |t| common::practitioner_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.0).practitioners(&actor, unit, after, size).await.map_err(to_status)?;
+        let found = Directory::new(&self.requests).practitioners(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let practitioners = found.into_iter().map(convert::practitioner).collect();
-        let as_of = common::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.requests.node());
         Ok(Response::new(v1::ListPractitionersResponse { as_of, practitioners, next_page_token }))
     }
 
@@ -58,10 +58,10 @@ writes! {
         let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
         let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let after = common::optional(&token, |t| common::room_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.0).rooms(&actor, unit, after, size).await.map_err(to_status)?;
+        let found = Directory::new(&self.requests).rooms(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let rooms = found.into_iter().map(convert::room).collect();
-        let as_of = common::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.requests.node());
         Ok(Response::new(v1::ListRoomsResponse { as_of, rooms, next_page_token }))
     }
 }

@@ -1,4 +1,4 @@
-//! What status, diagnosis, metrics and e-mail say about the units and their provisional work. No personal data.
+//! Reads the facts about units and their provisional work for status, metrics and e-mail. They contain no personal data.
 
 use plantao_node_raft::consensus::RaftStatus;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
@@ -13,7 +13,7 @@ pub fn slug(view: &dyn View, unit: UnitId) -> Result<String, ViewFault> {
 /// The short name of each unit with open pending items, and their number, which stops at [`PAGE_ROWS_MAX`].
 pub fn with_pending_items(view: &dyn View) -> Result<Vec<(String, usize)>, ViewFault> {
     let mut found = Vec::new();
-    // This is asked every second, and nearly always there is none.
+    // This function runs every second, and nearly always no item is pending.
     if rows::pending_items(view, None, None, 1)?.is_empty() {
         return Ok(found);
     }

@@ -63,7 +63,7 @@ impl Drafts<'_> {
     pub(crate) async fn rename_command(&self, id: DirectoryEntryId, name: String) -> Result<Command, Error> {
         let index = self.catch_up().await?;
         let entry = id.read(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what: id.kind() }, index))?;
-        let mut content = self.directory(entry.unit, id.as_bytes(), &entry.content)?;
+        let mut content = self.decrypt_directory(entry.unit, id.as_bytes(), &entry.content)?;
         if content.name == name {
             return Ok(Command::Rename(Rename { entry: id, content: entry.content }));
         }

@@ -22,47 +22,13 @@ use plantao_node_store::crypto::{DataKey, FrameOwner, Kind, SearchTerm};
 use zeroize::Zeroizing;
 
 impl Drafts<'_> {
-    fn search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
-        let mut search_tokens = Vec::with_capacity(1 + content.phones.len());
-        // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
-        search_tokens.push(if content.cpf.is_empty() {
-            NO_TOKEN
-        } else {
-            self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, &content.cpf))?
-        });
-        for phone in &content.phones {
-            let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Phone, phone))?;
-            if !search_tokens.contains(&token) {
-                search_tokens.push(token);
-            }
-        }
-        Ok(search_tokens)
-    }
-
-    pub(crate) async fn overlap(
-        &self,
-        unit: UnitId,
-        appointment: AppointmentId,
-        reason: Option<String>,
-    ) -> Result<Overlap, Error> {
-        let Some(reason) = reason else { return Ok(Overlap::Refuse) };
-        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
-        let binding = Binding {
-            owner: FrameOwner::Unit(unit),
-            object: appointment.as_bytes(),
-            version: ENCAIXE_VERSION,
-            kind: Kind::Reason,
-        };
-        Ok(Overlap::Encaixe { reason: self.encrypt_text(&key, binding, &reason) })
-    }
-
     /// Turns a draft into an encrypted command. Needs the root key.
     pub(crate) async fn command(&self, draft: Draft) -> Result<Command, Error> {
         let description = draft.description();
         match self.encrypt_draft(draft).await {
-            // A write needs an outcome, because clients retry a write that gets the error status of a failed read.
+            // Return a rejection, not an error status, because clients retry on that status.
             Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
-            sealed => sealed.inspect(|command| debug_assert_eq!(command.description(), description)),
+            result => result.inspect(|command| debug_assert_eq!(command.description(), description)),
         }
     }
 
@@ -115,27 +81,8 @@ impl Drafts<'_> {
                 Command::RegisterRoom(RegisterRoom { room: id, unit, content })
             }
             Draft::Patient { id, unit, content } => self.register_patient_command(id, unit, content, None)?,
-            Draft::AmendPatient { id, seen_version, mut content, reason } => {
-                let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
-                if content.social_name.is_none() || content.death.is_none() {
-                    let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
-                    if let Some(seen) = seen.await? {
-                        content.inherit(self.decrypt_demographics(id, seen_version, &seen.content)?);
-                    }
-                }
-                content.drop_empty();
-                let search_tokens = self.search_tokens(&content)?;
-                let version = seen_version.saturating_add(1);
-                let content = self.encrypt_demographics(&key, id, version, &content);
-                let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
-                let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
-                Command::AmendPatient(AmendPatient {
-                    patient: id,
-                    seen_version,
-                    tokens: search_tokens,
-                    content,
-                    reason,
-                })
+            Draft::AmendPatient { id, seen_version, content, reason } => {
+                self.amend_patient_command(id, seen_version, content, reason).await?
             }
             Draft::Book { id, patient, slot, encaixe_reason, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
@@ -189,27 +136,7 @@ impl Drafts<'_> {
                 Command::AmendRecord(AmendRecord { record: id, seen_version, reason, content, authored_at })
             }
             Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
-                let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
-                let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
-                let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
-                let Some(seen) = seen.await? else {
-                    let stale = Rejection::StaleVersion { current: row.version };
-                    return Err(Error::Rejected(stale, self.consensus().progress().index));
-                };
-                let document = self.decrypt(&key, binding(document_of, Kind::Record), &seen.content)?;
-                let version = seen_version.saturating_add(1);
-                let reason = self.encrypt_text(&key, binding(version, Kind::Reason), &reason);
-                let content = self.encrypt(&key, binding(version, Kind::Record), &document);
-                let authored_at = rows::former_date(self.view(), id, document_of)?;
-                Command::WithdrawRecord(clinic::records::WithdrawRecord {
-                    record: id,
-                    seen_version,
-                    reason,
-                    content,
-                    undo,
-                    authored_at,
-                })
+                self.withdraw_record_command(id, seen_version, reason, undo, document_of).await?
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
@@ -251,7 +178,7 @@ impl Drafts<'_> {
         Ok(Command::AmendAppointment(clinic::agenda::AmendAppointment { appointment: id, seen_version, amendment }))
     }
 
-    /// A patient who is registered again keeps their key. A new one gets `made`, or a fresh key.
+    /// A patient who is registered again keeps their key. A new one gets the proposed key, or a fresh one.
     pub(crate) fn register_patient_command(
         &self,
         id: PatientId,
@@ -270,6 +197,95 @@ impl Drafts<'_> {
             tokens: search_tokens,
             content,
         }))
+    }
+
+    async fn amend_patient_command(
+        &self,
+        id: PatientId,
+        seen_version: u32,
+        mut content: DemographicsContent,
+        reason: String,
+    ) -> Result<Command, Error> {
+        let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
+        if content.social_name.is_none() || content.death.is_none() {
+            let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
+            if let Some(seen) = seen.await? {
+                content.inherit(self.decrypt_demographics(id, seen_version, &seen.content)?);
+            }
+        }
+        content.drop_empty();
+        let search_tokens = self.search_tokens(&content)?;
+        let version = seen_version.saturating_add(1);
+        let content = self.encrypt_demographics(&key, id, version, &content);
+        let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
+        let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
+        Ok(Command::AmendPatient(AmendPatient { patient: id, seen_version, tokens: search_tokens, content, reason }))
+    }
+
+    /// Encrypts the document of version `document_of` again, because each frame is bound to its version.
+    async fn withdraw_record_command(
+        &self,
+        id: RecordId,
+        seen_version: u32,
+        reason: String,
+        undo: bool,
+        document_of: u32,
+    ) -> Result<Command, Error> {
+        let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+        let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
+        let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
+        let Some(seen) = seen.await? else {
+            let stale = Rejection::StaleVersion { current: row.version };
+            return Err(Error::Rejected(stale, self.consensus().progress().index));
+        };
+        let document = self.decrypt(&key, binding(document_of, Kind::Record), &seen.content)?;
+        let version = seen_version.saturating_add(1);
+        let reason = self.encrypt_text(&key, binding(version, Kind::Reason), &reason);
+        let content = self.encrypt(&key, binding(version, Kind::Record), &document);
+        let authored_at = rows::former_date(self.view(), id, document_of)?;
+        Ok(Command::WithdrawRecord(clinic::records::WithdrawRecord {
+            record: id,
+            seen_version,
+            reason,
+            content,
+            undo,
+            authored_at,
+        }))
+    }
+
+    fn search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
+        let mut search_tokens = Vec::with_capacity(1 + content.phones.len());
+        // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
+        search_tokens.push(if content.cpf.is_empty() {
+            NO_TOKEN
+        } else {
+            self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, &content.cpf))?
+        });
+        for phone in &content.phones {
+            let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Phone, phone))?;
+            if !search_tokens.contains(&token) {
+                search_tokens.push(token);
+            }
+        }
+        Ok(search_tokens)
+    }
+
+    pub(crate) async fn overlap(
+        &self,
+        unit: UnitId,
+        appointment: AppointmentId,
+        reason: Option<String>,
+    ) -> Result<Overlap, Error> {
+        let Some(reason) = reason else { return Ok(Overlap::Refuse) };
+        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+        let binding = Binding {
+            owner: FrameOwner::Unit(unit),
+            object: appointment.as_bytes(),
+            version: ENCAIXE_VERSION,
+            kind: Kind::Reason,
+        };
+        Ok(Overlap::Encaixe { reason: self.encrypt_text(&key, binding, &reason) })
     }
 
     pub(crate) fn encrypt_directory(

@@ -115,10 +115,12 @@ impl HiddenFields<'_> {
         if !columns::restore_hidden(&mut sent, &kept) {
             return Ok(());
         }
-        *document = match () {
-            () if document.is_empty() => stored.to_vec(),
-            () if resource_type(&sent) == resource_type(&kept) => bytes(&sent),
-            () => return Err(self.hidden_loss_error()),
+        *document = if document.is_empty() {
+            stored.to_vec()
+        } else if resource_type(&sent) == resource_type(&kept) {
+            bytes(&sent)
+        } else {
+            return Err(self.hidden_loss_error());
         };
         Ok(())
     }

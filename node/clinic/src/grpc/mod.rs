@@ -1,4 +1,4 @@
-//! What the public gRPC services share. Each handler validates its input, calls the request layer and converts the answer.
+//! Code shared by the public gRPC services. Each handler validates its input, calls the request layer and converts the answer.
 
 pub mod convert;
 pub mod credentials;
@@ -21,24 +21,27 @@ use tonic::{Request, Status};
 
 /// All public services of one node.
 #[derive(Clone)]
-pub struct PublicServices(pub(crate) Requests, pub(crate) Watches);
+pub struct PublicServices {
+    pub(crate) requests: Requests,
+    pub(crate) watches: Watches,
+}
 
 impl PublicServices {
     pub fn new(requests: Requests) -> Self {
-        Self(requests, Watches::until(CancellationToken::new()))
+        Self { requests, watches: Watches::until(CancellationToken::new()) }
     }
 
     /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
     #[must_use]
     pub fn with_shutdown(self, stopping: CancellationToken) -> Self {
-        Self(self.0, Watches::until(stopping))
+        Self { requests: self.requests, watches: Watches::until(stopping) }
     }
 
     pub fn requests(&self) -> &Requests {
-        &self.0
+        &self.requests
     }
 
-    /// Proposes one write, and converts its outcome. `canonical` is the request as it was received, and `parse` makes its draft.
+    /// Proposes one write, and converts its outcome. `parse` makes the draft; see [`Calls::write`] for the other parameters.
     pub async fn write(
         &self,
         who: &Caller,
@@ -47,19 +50,20 @@ impl PublicServices {
         canonical: &[u8],
         parse: &(dyn Fn() -> Result<Draft, Error> + Sync),
     ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let header = convert::header(header, self.0.clock().now()).map_err(to_status)?;
+        let header = convert::header(header, self.requests.clock().now()).map_err(to_status)?;
         let draft = parse().map_err(to_status)?;
         let slot = draft.slot();
-        let written = Calls::new(&self.0).write(who, header, label, canonical, draft).await.map_err(to_status)?;
+        let written =
+            Calls::new(&self.requests).write(who, header, label, canonical, draft).await.map_err(to_status)?;
         let is_kept = if convert::is_unchanged(&written) {
             // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
-            Drafts::new(&self.0).has_same_content(written.index, &parse().map_err(to_status)?).await
+            Drafts::new(&self.requests).has_same_content(written.index, &parse().map_err(to_status)?).await
         } else {
             None
         };
         let mut outcome = convert::outcome_comparing(written, is_kept);
         if let Some(slot) = slot.filter(|_| who.accepts_provisional) {
-            mark_silent_unit(&self.0, &slot, &mut outcome);
+            mark_silent_unit(&self.requests, &slot, &mut outcome);
         }
         Ok(outcome)
     }
@@ -105,7 +109,7 @@ impl PublicServices {
     /// Chooses the request layer for a read. An explicitly linearizable read never sees provisional work.
     pub(crate) fn request_layer_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
         let is_linearizable = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
-        if is_linearizable { self.0.clone() } else { self.0.with_view_for(who) }
+        if is_linearizable { self.requests.clone() } else { self.requests.with_view_for(who) }
     }
 }
 
@@ -129,7 +133,11 @@ pub fn to_status(error: Error) -> Status {
 }
 
 /// Implements a service's unary writes with [`PublicServices::write`]. Each line names the method, its messages, the label of the
-/// request and the function that parses the draft. Any other methods of the service follow the lines.
+/// request and the function that parses the draft. Any other methods of the service follow the lines. A booking's line is:
+///
+/// ```text
+/// book: BookRequest -> BookResponse, "Book", convert::book_draft;
+/// ```
 #[macro_export]
 macro_rules! writes {
     ($service:ident for $type:ty; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
@@ -138,10 +146,10 @@ macro_rules! writes {
                 &self,
                 request: tonic::Request<v1::$request>,
             ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
-                let who = $crate::grpc::caller_allowing_token(&request)?;
+                let caller = $crate::grpc::caller_allowing_token(&request)?;
                 let message = request.into_inner();
-                let canonical = prost::Message::encode_to_vec(&message);
-                let outcome = self.write(&who, message.header.as_ref(), $label, &canonical, &|| $draft(&message)).await?;
+                let bytes = prost::Message::encode_to_vec(&message);
+                let outcome = self.write(&caller, message.header.as_ref(), $label, &bytes, &|| $draft(&message)).await?;
                 Ok(tonic::Response::new(v1::$response { outcome }))
             })*
             $($rest)*

@@ -17,7 +17,7 @@ fn is_deceptive(c: char) -> bool {
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}')
 }
 
-/// Validates a line of text of `least` to `most` characters.
+/// Validates a line of text of `min` to `max` characters.
 pub fn line(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < min || (min > 0 && text.trim().is_empty()) {
@@ -32,7 +32,7 @@ pub fn line(field: &'static str, text: &str, min: usize, max: usize) -> Result<S
     Ok(text.to_string())
 }
 
-/// Validates a document of `least` to `most` bytes.
+/// Validates a document of `min` to `max` bytes.
 pub(crate) fn document(field: &'static str, bytes: &[u8], min: usize, max: usize) -> Result<Vec<u8>, Error> {
     if bytes.len() < min {
         return Err(invalid(field, Phrase("service-must-not-empty")));

@@ -125,7 +125,7 @@ impl Files<'_> {
         )?)
     }
 
-    /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
+    /// Returns a file's row for a patient's copy of their data. Withdrawn files are not part of that copy.
     pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
         let (actor, people) = self.copy_permission(actor, number).await?;
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;

@@ -85,7 +85,10 @@ pub(crate) struct Inner {
 
 /// The entry point for uploading and reading images on this node. Cheap to clone.
 #[derive(Clone)]
-pub struct Images(pub(crate) Arc<Inner>, Requests);
+pub struct Images {
+    pub(crate) shared: Arc<Inner>,
+    requests: Requests,
+}
 
 impl Images {
     pub fn new(parts: ImagesDependencies) -> Self {
@@ -97,30 +100,30 @@ impl Images {
             readers: Arc::new(Semaphore::new(READERS_MAX)),
             waiting: provisional::Intakes::default(),
         };
-        Self(Arc::new(inner), requests)
+        Self { shared: Arc::new(inner), requests }
     }
 
     /// Returns a handle for one call. If `requests` reads from a forecast, the handle also sees the files in the outbox.
     #[must_use]
     pub fn with_requests(&self, requests: Requests) -> Self {
-        Self(Arc::clone(&self.0), requests)
+        Self { shared: Arc::clone(&self.shared), requests }
     }
 
     pub fn requests(&self) -> &Requests {
-        &self.1
+        &self.requests
     }
 
     pub fn chunks(&self) -> &LocalChunks {
-        &self.0.parts.chunks
+        &self.shared.parts.chunks
     }
 
     /// Returns the client for other nodes' chunks.
     pub fn peers(&self) -> &ChunkPeers {
-        &self.0.parts.peers
+        &self.shared.parts.peers
     }
 
     fn identity(&self) -> &Identity {
-        &self.0.parts.identity
+        &self.shared.parts.identity
     }
 
     pub(crate) fn node(&self) -> NodeId {
@@ -128,15 +131,15 @@ impl Images {
     }
 
     fn intakes(&self) -> &Arc<Semaphore> {
-        &self.0.intakes
+        &self.shared.intakes
     }
 
     fn thumbnailer(&self) -> &Thumbnailer {
-        &self.0.parts.thumbnailer
+        &self.shared.parts.thumbnailer
     }
 
     fn sessions(&self) -> MutexGuard<'_, BTreeMap<UploadId, Arc<UploadSession>>> {
-        self.0.sessions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.sessions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn known_session(&self, upload: UploadId) -> Option<Arc<UploadSession>> {

@@ -154,7 +154,7 @@ impl Images {
         variant: ImageVariant,
         (offset, length): (u64, u64),
     ) -> Result<ImageReader, Error> {
-        let waiting = Arc::clone(&self.0.readers).acquire_owned();
+        let waiting = Arc::clone(&self.shared.readers).acquire_owned();
         let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
         let row = &opened.row;
         let (source, bytes) = if row.is_in_outbox() {

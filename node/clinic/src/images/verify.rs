@@ -62,7 +62,7 @@ impl Images {
     /// See [`Error`]. A chunk that no node returns is not an error, but sets `is_intact` to `false`.
     pub async fn verify(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification, Error> {
         let opened = self.authorize_read(actor, id).await?;
-        let waiting = Arc::clone(&self.0.readers).acquire_owned();
+        let waiting = Arc::clone(&self.shared.readers).acquire_owned();
         let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
         Files::new(self.requests()).audit_image_read(actor, id, &opened.row).await?;
         let content = self.decrypt_metadata(id, &opened)?;
@@ -100,7 +100,7 @@ impl Images {
         content: &ImageContent,
         copies: &mut [CopyReport],
     ) -> Result<bool, Error> {
-        let nonce: [u8; 32] = random(&*self.0.parts.entropy);
+        let nonce: [u8; 32] = random(&*self.shared.parts.entropy);
         let holders = self.holders_of(&opened.row)?;
         let original = self.manifest(&opened.row)?;
         let parts = rows::parts(&**self.requests().state(), opened.row.upload, None, PAGE_ROWS_MAX)?;

@@ -71,7 +71,7 @@ pub struct RecordWithoutId {
     pub essence: Vec<u8>,
 }
 
-/// The cluster's data for a [`ItemQuery`]; `imports.proto` explains each field.
+/// The cluster's data for an [`ItemQuery`]; `imports.proto` explains each field.
 #[derive(Default)]
 pub struct ItemComparison {
     pub id: [u8; 16],

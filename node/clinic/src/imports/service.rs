@@ -22,8 +22,8 @@ writes! {
     ) -> Result<Response<v1::CompareItemsResponse>, Status> {
         let (source, queries) = super::convert::queries(request.get_ref()).map_err(to_status)?;
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let comparison = Imports::new(&self.0).compare_items(&actor, source, queries).await.map_err(to_status)?;
-        let as_of = convert::as_of(&reading, self.0.node());
+        let comparison = Imports::new(&self.requests).compare_items(&actor, source, queries).await.map_err(to_status)?;
+        let as_of = convert::as_of(&reading, self.requests.node());
         Ok(Response::new(v1::CompareItemsResponse { as_of, ..super::convert::comparison(comparison, &actor) }))
     }
 
@@ -52,8 +52,8 @@ writes! {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
         let after = super::convert::import_cursor(&token).map_err(to_status)?;
-        let page = Imports::new(&self.0).list_imports(&actor, after, size).await.map_err(to_status)?;
-        let (as_of, now) = (convert::as_of(&reading, self.0.node()), self.0.consensus().cluster_time());
+        let page = Imports::new(&self.requests).list_imports(&actor, after, size).await.map_err(to_status)?;
+        let (as_of, now) = (convert::as_of(&reading, self.requests.node()), self.requests.consensus().cluster_time());
         Ok(Response::new(v1::ListImportsResponse { as_of, ..super::convert::imports(page, now) }))
     }
 
@@ -66,7 +66,7 @@ writes! {
         let after = convert::optional(&message.token, super::convert::item_cursor).map_err(to_status)?;
         let mode = if message.dry_run { UndoMode::Count } else { UndoMode::Apply };
         let (actor, _) = self.begin_read(&request, None).await?;
-        let part = Box::pin(Imports::new(&self.0).undo_import(&actor, import, mode, after)).await.map_err(to_status)?;
+        let part = Box::pin(Imports::new(&self.requests).undo_import(&actor, import, mode, after)).await.map_err(to_status)?;
         Ok(Response::new(super::convert::undo_part(part)))
     }
 
@@ -74,7 +74,7 @@ writes! {
         let import = convert::import_id("import_id", &request.get_ref().import_id).map_err(to_status)?;
         let drafts = convert_held::drafts(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        Box::pin(Imports::new(&self.0).hold_items(&actor, import, drafts)).await.map_err(to_status)?;
+        Box::pin(Imports::new(&self.requests).hold_items(&actor, import, drafts)).await.map_err(to_status)?;
         Ok(Response::new(v1::HoldItemsResponse {}))
     }
 
@@ -84,14 +84,14 @@ writes! {
         let drafts = convert_origins::drafts(message).map_err(to_status)?;
         let erased = convert_origins::erased(message).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        Box::pin(Imports::new(&self.0).note_origins((&actor, import), drafts, erased)).await.map_err(to_status)?;
+        Box::pin(Imports::new(&self.requests).note_origins((&actor, import), drafts, erased)).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 
     async fn settle_held(&self, request: Request<v1::SettleHeldRequest>) -> Result<Response<v1::SettleHeldResponse>, Status> {
         let (verdict, keys) = convert_held::settlement(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        Box::pin(Imports::new(&self.0).resolve_held(&actor, verdict, keys)).await.map_err(to_status)?;
+        Box::pin(Imports::new(&self.requests).resolve_held(&actor, verdict, keys)).await.map_err(to_status)?;
         Ok(Response::new(v1::SettleHeldResponse {}))
     }
 
@@ -101,7 +101,7 @@ writes! {
         let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
         let shelf = convert_held::held_list(message);
         let listed = Imports::new(&requests).list_held(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
-        let ((items, next), as_of) = (listed.map_err(to_status)?, convert::as_of(&reading, self.0.node()));
+        let ((items, next), as_of) = (listed.map_err(to_status)?, convert::as_of(&reading, self.requests.node()));
         let items = items.into_iter().map(records::convert::held_item).collect();
         Ok(Response::new(v1::ListHeldResponse { as_of, items, next_page_token: next.into() }))
     }
@@ -110,15 +110,15 @@ writes! {
         let of = convert_held::source_of(request.get_ref()).map_err(to_status)?;
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let source = Imports::new(&requests).source(&actor, of).await.map_err(to_status)?;
-        Ok(Response::new(convert_held::wire_source(source, convert::as_of(&reading, self.0.node()))))
+        Ok(Response::new(convert_held::wire_source(source, convert::as_of(&reading, self.requests.node()))))
     }
 
     async fn note_source(&self, request: Request<v1::NoteSourceRequest>) -> Result<Response<v1::NoteSourceResponse>, Status> {
         let (who, message) = (caller(&request)?, request.get_ref());
-        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
+        let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let (note, notes) = convert_held::source_note(message).map_err(to_status)?;
         let canonical = prost::Message::encode_to_vec(message);
-        let written = Box::pin(Imports::new(&self.0).note_source((&who, header, &canonical), note, notes)).await;
+        let written = Box::pin(Imports::new(&self.requests).note_source((&who, header, &canonical), note, notes)).await;
         Ok(Response::new(v1::NoteSourceResponse { outcome: convert::outcome(written.map_err(to_status)?) }))
     }
 }
@@ -131,10 +131,12 @@ impl PublicServices {
         method: &'static str,
         draft: Result<ImportDraft, Error>,
     ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let (who, header) = (caller(request)?, convert::header(header, self.0.clock().now()).map_err(to_status)?);
+        let (who, header) =
+            (caller(request)?, convert::header(header, self.requests.clock().now()).map_err(to_status)?);
         let canonical = request.get_ref().encode_to_vec();
-        let written =
-            Imports::new(&self.0).write_for_import(&who, header, method, &canonical, draft.map_err(to_status)?).await;
+        let written = Imports::new(&self.requests)
+            .write_for_import(&who, header, method, &canonical, draft.map_err(to_status)?)
+            .await;
         Ok(convert::outcome(written.map_err(to_status)?))
     }
 }

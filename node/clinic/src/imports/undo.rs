@@ -1,7 +1,8 @@
-//! Undoes an import in parts. `plantao_node_rules::imports::UndoPlanner` decides each item's fate; this module proposes the commands.
+//! Undoes an import in parts. `plantao_node_rules::imports::UndoPlanner` decides what happens to each item; this module
+//! proposes the commands.
 //!
 //! ```text
-//! the next items ─► their fates ─► batches ─► applied here ─► the next items … until the part's time is over
+//! the next items ─► their actions ─► batches ─► applied here ─► the next items … until the part's time is over
 //! ```
 //! Each write deletes its item, so a part that is repeated finds only what is left.
 
@@ -162,7 +163,7 @@ impl Undoer {
         Ok(true)
     }
 
-    /// The next items that can be written together, each with its fate. Blocks.
+    /// The next items that can be written together, each with its action. Blocks.
     fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
         let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
         if mode == UndoMode::Apply {
@@ -176,7 +177,7 @@ impl Undoer {
         items.into_iter().map(|item| Ok((item.clone(), self.deny_hidden_reverts(undo.plan(&item)?)?))).collect()
     }
 
-    /// Denies a fate that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
+    /// Denies an action that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
     /// seen, but of no other.
     fn deny_hidden_reverts(&self, fate: UndoAction) -> Result<UndoAction, Error> {
         let reverts =
@@ -240,7 +241,7 @@ impl Undoer {
         }
     }
 
-    /// Returns the command for a fate, or `None` if there is nothing to write.
+    /// Returns the command for an action, or `None` if there is nothing to write.
     async fn command(&self, fate: UndoAction) -> Result<Option<Command>, Error> {
         let (requests, reason) = (&self.requests, REASON.to_owned());
         let draft = match fate {
@@ -309,7 +310,7 @@ fn may_wait(item: &ImportItem) -> bool {
     }
 }
 
-/// Returns the result that a fate predicts for the item's own object.
+/// Returns the result that an action predicts for the item's own object.
 fn predicted_results(item: &ImportItem, fate: &UndoAction) -> UndoResults {
     let step = match fate {
         _ if !item.is_counted => return UndoResults::new(),

@@ -270,7 +270,7 @@ impl OutboxRequests<'_> {
         }
     }
 
-    /// Encrypts an entry and syncs it at the next position. The caller must hold the `turn` lock, and add the entry to the queue.
+    /// Encrypts an entry and syncs it at the next position. The caller must hold `accept_lock`, and add the entry to the queue.
     pub(super) async fn append(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>, Error> {
         let bytes = self.encrypt_entry(&entry)?;
         let position = {

@@ -165,7 +165,7 @@ impl OutboxDeliverer {
             run.push(delivery);
         }
         let [first, _, ..] = &run[..] else { return Ok(()) };
-        let (now, entropy) = (requests.consensus().cluster_time(), &*requests.0.parts.entropy);
+        let (now, entropy) = (requests.consensus().cluster_time(), requests.entropy());
         let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
         let batch = Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request).collect() };
         let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
@@ -191,7 +191,7 @@ impl OutboxDeliverer {
     }
 
     /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
-    /// confirmed, returns that request's fate, if any.
+    /// confirmed, returns that request's delivery state, if any.
     fn draft_of(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
         let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
         if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
@@ -254,7 +254,7 @@ impl OutboxDeliverer {
         let is_mended = [duplicate, old_key].iter().any(|it| decision == (RuleDecision::Refused { code: it.code() }));
         if matches!(draft, Draft::Patient { .. }) && is_mended {
             let command = OutboxRequests::new(&requests).delivery(entry, draft.clone(), now).await?.command;
-            let again = node_envelope(requests.node(), entry.actor, command, now, &*requests.0.parts.entropy);
+            let again = node_envelope(requests.node(), entry.actor, command, now, requests.entropy());
             return OutboxRequests::new(&requests).propose_and_apply(again).await;
         }
         Ok(decision)

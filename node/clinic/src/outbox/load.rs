@@ -135,7 +135,7 @@ impl OutboxRequests<'_> {
     pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
         let (view, now) = (&**self.state(), self.consensus().cluster_time());
-        let unit = self.outbox_state()?.1.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
+        let unit = self.home_unit()?.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
         if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
             error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
             // The item gets a derived id, so that a good copy of the request can still be imported.

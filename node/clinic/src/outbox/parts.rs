@@ -32,7 +32,7 @@ const FREE_BYTES_MIN: u64 = 512 << 20;
 /// The parts of an unfinished file are dropped after this idle time.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// Names the parts of one file.
+/// Identifies the stored parts of one file in the outbox.
 #[derive(Clone, Copy)]
 pub(crate) struct FileParts {
     pub(crate) request: RequestId,
@@ -121,7 +121,7 @@ impl OutboxRequests<'_> {
         self.store_part(parts, number, plaintext).await
     }
 
-    /// Writes one part. The caller must hold the `turn` lock.
+    /// Writes one part. The caller must hold `accept_lock`.
     pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
         let is_waiting = self.outbox().queue().get(parts.request).is_some();
         if is_waiting || (number > 0 && number != self.next_part(parts)) {

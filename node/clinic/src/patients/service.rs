@@ -31,8 +31,8 @@ writes! {
         if let Some(v1::find_patients_request::By::Erased(person)) = &request.get_ref().by {
             let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
             let person = convert::demographics_content(Some(person)).map_err(to_status)?;
-            PatientRegistry::new(&self.0).check_erasure_tokens(&actor, &person).map_err(to_status)?;
-            let as_of = common::as_of(&reading, self.0.node());
+            PatientRegistry::new(&self.requests).check_erasure_tokens(&actor, &person).map_err(to_status)?;
+            let as_of = common::as_of(&reading, self.requests.node());
             return Ok(Response::new(v1::FindPatientsResponse { as_of, ..Default::default() }));
         }
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
@@ -83,9 +83,9 @@ writes! {
     ) -> Result<Response<v1::ResolvePatientLabelsResponse>, Status> {
         let labels = convert::labels(&request.get_ref().labels).map_err(to_status)?;
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
-        let found = PatientRegistry::new(&self.0).resolve_patient_labels(&actor, labels).await.map_err(to_status)?;
+        let found = PatientRegistry::new(&self.requests).resolve_patient_labels(&actor, labels).await.map_err(to_status)?;
         let patient_ids = found.iter().map(|id| id.as_bytes().to_vec().into()).collect();
-        let as_of = common::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.requests.node());
         Ok(Response::new(v1::ResolvePatientLabelsResponse { as_of, patient_ids }))
     }
 }

@@ -45,7 +45,7 @@ impl rpc::public::OutboxService for OutboxServices {
             IntakeProgress::Next(sequence) => (Some(Step::NextSequence(sequence)), None),
             IntakeProgress::UploadInstead => (Some(Step::UploadInstead(true)), None),
             IntakeProgress::Answered(written) => {
-                let image = convert::kept_image(&self.common.0.with_view_for(&who), &written, id, &content)
+                let image = convert::kept_image(&self.common.requests.with_view_for(&who), &written, id, &content)
                     .map_err(to_status)?;
                 (common::outcome(written).map(Step::Outcome), image)
             }
@@ -58,7 +58,7 @@ impl rpc::public::OutboxService for OutboxServices {
         request: Request<v1::FindSilentUnitsRequest>,
     ) -> Result<Response<v1::FindSilentUnitsResponse>, Status> {
         let (requests, slot) =
-            (&self.common.0, agenda::convert::slot(request.get_ref().slot.as_ref()).map_err(to_status)?);
+            (&self.common.requests, agenda::convert::slot(request.get_ref().slot.as_ref()).map_err(to_status)?);
         let who = caller(&request)?;
         let actor = Calls::new(requests).caller(&who).await.map_err(to_status)?;
         let units = convert::silent_units(&requests.with_view_for(&who), &actor, &slot).await.map_err(to_status)?;
@@ -84,7 +84,7 @@ impl rpc::public::OutboxService for OutboxServices {
         &self,
         request: Request<v1::ResolvePendingRequest>,
     ) -> Result<Response<v1::ResolvePendingResponse>, Status> {
-        let (requests, who, message) = (&self.common.0, caller(&request)?, request.get_ref());
+        let (requests, who, message) = (&self.common.requests, caller(&request)?, request.get_ref());
         let header = common::header(message.header.as_ref(), requests.clock().now()).map_err(to_status)?;
         let resolution = convert::resolution(message).map_err(to_status)?;
         let written = PendingItems::new(requests)

@@ -272,7 +272,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
     let units = own.map(|(id, unit)| {
         Ok(v1::SessionUnit {
             id: wire(id.as_bytes()),
-            name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
+            name: requests.decrypt_directory(id, id.as_bytes(), &unit.content)?.name,
             slug: unit.slug,
             retired_ms: retired_ms(unit.retired_at),
             pending: PendingItems::new(requests).pending_count(id, &row)?,

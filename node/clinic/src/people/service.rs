@@ -49,7 +49,7 @@ fn web_app_caller<T>(request: &Request<T>) -> Result<Caller, Status> {
 
 impl PublicServices {
     fn header(&self, header: Option<&v1::RequestHeader>) -> Result<RequestHeader, Status> {
-        convert::header(header, self.0.clock().now()).map_err(to_status)
+        convert::header(header, self.requests.clock().now()).map_err(to_status)
     }
 }
 
@@ -58,12 +58,12 @@ impl rpc::public::SessionService for PublicServices {
         &self,
         request: Request<v1::GetInvitationRequest>,
     ) -> Result<Response<v1::GetInvitationResponse>, Status> {
-        OutboxRequests::new(&self.0).require_majority(&web_app_caller(&request)?).map_err(to_status)?;
-        let row = People::new(&self.0)
+        OutboxRequests::new(&self.requests).require_majority(&web_app_caller(&request)?).map_err(to_status)?;
+        let row = People::new(&self.requests)
             .invitation(&crate::grpc::credentials::token(&request.get_ref().token).map_err(to_status)?)
             .await
             .map_err(to_status)?;
-        convert::invitation(&self.0, &row).map(Response::new).map_err(to_status)
+        convert::invitation(&self.requests, &row).map(Response::new).map_err(to_status)
     }
 
     async fn enrol(&self, request: Request<v1::EnrolRequest>) -> Result<Response<v1::EnrolResponse>, Status> {
@@ -73,7 +73,7 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written = People::new(&self.0)
+        let written = People::new(&self.requests)
             .enrol(call, convert::enrolment(message).map_err(to_status)?)
             .await
             .map_err(to_status)?;
@@ -87,13 +87,13 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let (written, id) = People::new(&self.0)
+        let (written, id) = People::new(&self.requests)
             .sign_in(call, convert::attempt(message).map_err(to_status)?)
             .await
             .map_err(to_status)?;
         let answer = convert::sign_in_response(message, written, id);
         if !answer.token.is_empty() && message.code.is_empty() {
-            convert::note_router_user(&self.0, call.caller, id, &message.router_address).await;
+            convert::note_router_user(&self.requests, call.caller, id, &message.router_address).await;
         }
         Ok(Response::new(answer))
     }
@@ -109,7 +109,7 @@ impl rpc::public::SessionService for PublicServices {
             canonical: &message.encode_to_vec(),
         };
         let change = convert::password_change(message).map_err(to_status)?;
-        let written = People::new(&self.0).change_password(call, change).await.map_err(to_status)?;
+        let written = People::new(&self.requests).change_password(call, change).await.map_err(to_status)?;
         Ok(Response::new(v1::ChangePasswordResponse { outcome: crate::grpc::convert::outcome(written) }))
     }
 
@@ -120,7 +120,7 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written = People::new(&self.0)
+        let written = People::new(&self.requests)
             .sign_out(call, crate::grpc::credentials::token(&message.token).map_err(to_status)?)
             .await
             .map_err(to_status)?;

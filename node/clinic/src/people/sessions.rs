@@ -91,7 +91,7 @@ impl People<'_> {
             other => other?,
         };
         self.check_password(&row, &password)?;
-        let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
+        let (salt, is_without) = (random(self.entropy()), authenticator.is_empty() && is_staff(row.role));
         let secrets = self.run_password_hash(move || LoginSecrets::new(&password, salt, authenticator)).await?;
         let step =
             secrets.totp_step_of(&code, self.consensus().corrected_clock_time().millis()).or(is_without.then_some(0));
@@ -233,7 +233,7 @@ impl People<'_> {
         let (row, _) = Calls::new(self).session(&token)?;
         self.check_password(&row, &new_password)?;
         let secrets: LoginSecrets = Profiles::new(self).decrypt_person(row.id, SECRETS, &row.access.secrets)?;
-        let salt = random(&*self.0.parts.entropy);
+        let salt = random(self.entropy());
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
@@ -262,7 +262,7 @@ impl People<'_> {
     }
 
     fn unlock_while_cut_off(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
-        let mut all = self.0.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.shared.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (_, last)| last.elapsed() < CUT_OFF_LOCKOUT);
         let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);
         if tries < CUT_OFF_TRIES_MAX && self.time_of_day().is_ok_and(|now| !row.is_locked(now)) {
@@ -311,7 +311,7 @@ impl People<'_> {
     ) -> Result<T, Error> {
         let waiting = tokio::time::timeout_at(
             crate::pipeline::deadline::deadline_within(crate::pipeline::REQUEST_TIME_MAX),
-            Arc::clone(&self.0.sessions.checks).acquire_owned(),
+            Arc::clone(&self.shared.sessions.checks).acquire_owned(),
         );
         let permit = waiting.await.map_err(|_| Error::Busy)?;
         plantao_node_base::work::blocking(move || (work(), permit).0).await.map_err(|_| Error::Busy)

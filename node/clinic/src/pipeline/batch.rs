@@ -48,7 +48,7 @@ impl Requests {
         let (mut groups, mut room) = (Vec::<Vec<Envelope>>::new(), EntryBudget::default());
         for command in commands {
             let mut single =
-                node_envelope(self.node(), actor, command, self.consensus().cluster_time(), &*self.0.parts.entropy);
+                node_envelope(self.node(), actor, command, self.consensus().cluster_time(), self.entropy());
             self.choose_role(&mut single)?;
             match (room.try_add(&single), groups.last_mut()) {
                 (true, Some(group)) => group.push(single),

@@ -1,4 +1,4 @@
-//! Small facts that a node or an operator posts for all nodes. A node's fact is the title of an incident that has ended.
+//! Small facts that a node or an operator posts for all nodes. Each is stored as the title of an ended incident.
 
 use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_messages::todo::CA_DRIVE;

@@ -20,7 +20,8 @@ impl Requests {
         &self,
         request: RequestId,
         not_after: ClusterTime,
-        (outcome, index): (&Outcome, u64),
+        outcome: &Outcome,
+        index: u64,
     ) -> Option<DeadlineTimes> {
         let explain_expiry = DeadlineTimes { not_after, now: self.consensus().corrected_clock_time() };
         match outcome {

@@ -219,7 +219,13 @@ impl Requests {
             LimitTranslation::MaybeDecided => {
                 let requests = self.clone();
                 let asked = plantao_node_base::work::blocking(move || {
-                    requests.0.decided_requests.is_new(&**requests.state(), times, request, not_after, Instant::now())
+                    requests.shared.decided_requests.is_new(
+                        &**requests.state(),
+                        times,
+                        request,
+                        not_after,
+                        Instant::now(),
+                    )
                 });
                 if asked.await.map_err(|_| Error::Damaged)?? {
                     envelope.not_after = translated_limit(times);

@@ -1,4 +1,4 @@
-//! Why a request was not served. `grpc::convert` turns each error into a gRPC status.
+//! The errors of the request layer. `grpc::convert` turns each error into a gRPC status.
 
 use crate::journal::JournalWriteError;
 use plantao_net::time::format_rfc3339;

@@ -15,11 +15,11 @@ use zeroize::Zeroizing;
 pub(crate) const ENCAIXE_VERSION: u32 = 0;
 /// The reason that an importer gives to an *encaixe*.
 pub(crate) const ENCAIXE_REASON: &str = "importado";
-/// Version of the frame that comes with the intent.
+/// The version to which an image's metadata is bound. It is written when the upload opens.
 pub(crate) const CONTENT_VERSION: u32 = 1;
-/// Version of the frame that comes with the commit.
+/// The version to which an image's digests are bound. They are written at the commit.
 pub(crate) const DIGESTS_VERSION: u32 = 2;
-/// Version of the frame with the reason of a withdrawal.
+/// The version to which the reason for an image's withdrawal is bound.
 pub(crate) const REASON_VERSION: u32 = 3;
 
 /// The context to which an encrypted frame is bound, apart from the cluster id.
@@ -71,6 +71,7 @@ impl Requests {
         self.decrypt(&key, binding, frame).is_ok_and(|text| *text == ENCAIXE_REASON.as_bytes())
     }
 
+    /// Decrypts a unit, a professional or a room. That is not patient data, so it needs a permission but no audit entry.
     pub(crate) fn decrypt_directory(
         &self,
         unit: UnitId,

@@ -68,7 +68,7 @@ impl Requests {
         self.with_keys(|| self.keyring().data_key(owner, wrapped))
     }
 
-    /// The key with which `owner` is registered: the one in the rows, else `made`, else a new one.
+    /// The key with which `owner` is registered: the one in the rows, else `proposed_key`, else a new one.
     pub(crate) fn key_to_register(
         &self,
         owner: KeyOwner,

@@ -44,7 +44,7 @@ use crate::pipeline::provisional::Outbox;
 use crate::pipeline::provisional::forecast::ForecastView;
 use plantao_net::identity::{Identity, Kind, Scope};
 use plantao_node_base::clock::SharedClock;
-use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::entropy::{Entropy, SharedEntropy};
 use plantao_node_raft::consensus::{Consensus, Forwarder};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::cluster::NodeRow;
@@ -61,6 +61,7 @@ use tokio::time::Instant;
 
 /// How long one request may take inside this node.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
+/// Limit on the password hashes that run at once.
 const CHECKS_AT_ONCE: usize = 2;
 
 /// The components that the request layer uses.
@@ -77,7 +78,7 @@ pub struct RequestsDependencies {
     pub entropy: SharedEntropy,
     /// Limit on concurrent requests.
     pub requests_max: usize,
-    /// See `PeopleSettings`.
+    /// A unit counts as treating a patient who has a booking or record there within this time of now.
     pub treats_within: Duration,
     pub outbox: Outbox,
 }
@@ -87,7 +88,11 @@ pub type ReadContext = (Actor, ReadPosition);
 
 /// A handle to the request layer. Cheap to clone. It sees the node's rows, or a forecast: see [`Requests::with_view_for`].
 #[derive(Clone)]
-pub struct Requests(pub(crate) Arc<Inner>, pub(crate) Option<ForecastView>);
+pub struct Requests {
+    pub(crate) shared: Arc<Inner>,
+    /// `None` for a handle that sees only the committed rows.
+    pub(crate) forecast_view: Option<ForecastView>,
+}
 
 pub struct Inner {
     pub(crate) parts: RequestsDependencies,
@@ -160,37 +165,40 @@ impl Requests {
             affected: AffectedListCache::default(),
             decided_requests: clock_ahead::DecidedRequestsCache::default(),
         };
-        Self(Arc::new(inner), None)
+        Self { shared: Arc::new(inner), forecast_view: None }
     }
 
     pub fn node(&self) -> NodeId {
-        self.0.parts.node
+        self.shared.parts.node
     }
 
     /// Returns the committed state, without provisional work. A read for a caller uses [`Requests::view`].
     pub fn state(&self) -> &Arc<dyn StateStore> {
-        &self.0.parts.state
+        &self.shared.parts.state
     }
 
     pub fn consensus(&self) -> &Consensus {
-        &self.0.parts.consensus
+        &self.shared.parts.consensus
     }
 
-    /// The journal of reads.
     pub fn journal(&self) -> &Journal {
-        &self.0.parts.journal
+        &self.shared.parts.journal
     }
 
     pub fn keyring(&self) -> &Arc<Keyring> {
-        &self.0.parts.keyring
+        &self.shared.parts.keyring
     }
 
     pub fn clock(&self) -> &SharedClock {
-        &self.0.parts.clock
+        &self.shared.parts.clock
+    }
+
+    pub(crate) fn entropy(&self) -> &dyn Entropy {
+        &*self.shared.parts.entropy
     }
 
     pub(crate) fn acquire_permit(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
-        self.0.permits.try_acquire().map_err(|_| Error::Busy)
+        self.shared.permits.try_acquire().map_err(|_| Error::Busy)
     }
 
     /// Returns the actor for a certificate's identity. If the certificate is limited to one unit, that unit must be registered.
@@ -230,12 +238,12 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn leadership_policy(&self) -> Result<plantao_node_rules::ops::leadership::LeadershipPolicy, Error> {
-        Ok(rows::leadership_policy(&*self.0.parts.state)?)
+        Ok(rows::leadership_policy(&**self.state())?)
     }
 
     /// Returns the support contact that staff should call.
     pub fn support_contact(&self) -> Result<String, Error> {
-        Ok(rows::mail(&*self.0.parts.state)?.contact)
+        Ok(rows::mail(&**self.state())?.contact)
     }
 
     /// Returns the cluster's format level as this node's rows have it. The real level may already be higher.
@@ -243,7 +251,7 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn level(&self) -> Result<u32, Error> {
-        Ok(plantao_node_rules::ops::upgrade::level(&*self.0.parts.state)?)
+        Ok(plantao_node_rules::ops::upgrade::level(&**self.state())?)
     }
 
     /// Returns every node that ever joined, as it described itself at that time.
@@ -251,11 +259,11 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
-        Ok(rows::every_node(&*self.0.parts.state)?)
+        Ok(rows::every_node(&**self.state())?)
     }
 
     pub(crate) fn unit_of(&self, slug: &str) -> Result<UnitId, Error> {
-        rows::unit_by_slug(&*self.0.parts.state, slug)?.ok_or(Error::UnknownUnit)
+        rows::unit_by_slug(&**self.state(), slug)?.ok_or(Error::UnknownUnit)
     }
 }
 

@@ -51,12 +51,12 @@ impl Requests {
     /// # Errors
     /// As `Calls::write`.
     pub async fn propose_once(&self, actor: Actor, command: Command) -> Result<WriteResult, Error> {
-        let entropy = &*self.0.parts.entropy;
+        let entropy = self.entropy();
         self.propose(node_envelope(self.node(), actor, command, self.consensus().cluster_time(), entropy)).await
     }
 }
 
-/// Sends the journal's entries to the audit trail until the node stops. `has_begun` is shared across restarts of this task, so
+/// Sends the journal's entries to the audit trail until the node stops. `is_resumed` is shared across restarts of this task, so
 /// that the journal checks for lost entries only once, before anything is sent.
 pub async fn submit_reads(requests: Requests, identity: Identity, is_resumed: Arc<AtomicBool>) {
     while !is_resumed.load(Ordering::Relaxed) {

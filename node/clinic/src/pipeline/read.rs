@@ -1,7 +1,7 @@
 //! Linearizable and local reads. The node checks the caller's rights, and records a read for the audit trail before it
 //! returns content.
 
-use super::content::{DemographicsContent, DirectoryContent};
+use super::content::DemographicsContent;
 use crate::journal::ReadEvent;
 use crate::pipeline::deadline;
 use crate::pipeline::provisional::majority::Majority;
@@ -98,7 +98,7 @@ impl Requests {
         }
         let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
         let index = self
-            .0
+            .shared
             .parts
             .forwarder
             .read_index(deadline)
@@ -213,7 +213,7 @@ impl Requests {
 
     /// Whether this professional has access to the patient's chart today.
     pub(crate) fn has_chart_access(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
-        let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
+        let reach_ms = i64::try_from(self.shared.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().cluster_time();
         if Majority::new(self).is_overdue_for(actor) {
             return Majority::new(self).is_booked_today(actor, patient);
@@ -247,14 +247,6 @@ impl Requests {
         }
         let read = ReadEvent { actor: *actor, at: self.consensus().cluster_time(), object, patient, shown };
         Ok(self.journal().record_read(read).await?)
-    }
-
-    /// Decrypts a unit, a professional or a room. That is not patient data, so it needs a permission but no audit entry.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
-        self.decrypt_directory(unit, object, frame)
     }
 
     pub(crate) fn decrypt_patient(
@@ -356,7 +348,7 @@ impl Requests {
     /// The unit is not known, or this node has no keys.
     pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
         let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        Ok(self.directory(unit, unit.as_bytes(), &row.content)?.name)
+        Ok(self.decrypt_directory(unit, unit.as_bytes(), &row.content)?.name)
     }
 
     /// Waits until this node has applied the write.
@@ -404,7 +396,7 @@ pub(crate) fn readable_registrations(view: &dyn View, patient: PatientId) -> Res
     Ok(readable)
 }
 
-/// Returns one page of a list over all registrations of a person. `place` gives an item's position for the list's cursor.
+/// Returns one page of a list over all registrations of a person. `sort_key` gives an item's position for the list's cursor.
 pub(crate) fn page_across_registrations<T, P: Ord>(
     view: &dyn View,
     patient: PatientId,

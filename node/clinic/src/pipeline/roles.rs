@@ -20,7 +20,7 @@ impl Requests {
         Ok(roles.into_iter().filter(|role| *role != actor.role).map(|role| Actor { role, ..*actor }).collect())
     }
 
-    /// Returns the actor in a role that `fits`. If no role fits, returns the actor unchanged, and the caller's check refuses it.
+    /// Returns the actor in a suitable role. If no role is suitable, returns the actor unchanged, and the caller's check refuses it.
     pub fn in_role(&self, actor: &Actor, fits: impl Fn(Role) -> bool) -> Result<Actor, Error> {
         if fits(actor.role) {
             return Ok(*actor);

@@ -78,53 +78,74 @@ impl Requests {
             if let Some(written) = self.translate_to_cluster_time(&mut envelope).await? {
                 return Ok(written);
             }
-            // Every proposal of this node passes here. A command above the cluster's format level must not enter the log, because
-            // a member that cannot read it would stop there. Lagging rows can only show a level that is too low.
-            if let Err(rejection) = upgrade::check_level(&**self.state(), &envelope.command)? {
-                return Err(Error::Rejected(rejection, self.consensus().progress().index));
-            }
-            // Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix it.
-            if !matches!(envelope.actor.role, Role::Node | Role::Operator)
-                && let Some(low) = self.consensus().low_disks_that_block_writes()
-            {
-                let members = self.consensus().status().members;
-                let voters = members.iter().filter(|member| member.voter).count();
-                return Err(Error::DisksFull { low: low.len(), voters });
-            }
-            let bytes = codec::encode_envelope(&envelope);
-            if bytes.len() > codec::ENTRY_BYTES_MAX {
-                return Err(match envelope.command {
-                    Command::Batch(_) => {
-                        Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") }
-                    }
-                    _ => Error::Invalid { field: "document", why: Phrase("request-too-large-for-one-log") },
-                });
-            }
+            self.check_format_level(&envelope.command)?;
+            self.check_disk_space(envelope.actor.role)?;
+            let bytes = encode_entry(&envelope)?;
+
             let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
-            let applied =
-                self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
-                    ForwardError::NoLeader => Error::Unavailable { why: Phrase("request-no-leader-accepts-writes") },
-                    ForwardError::Busy => Error::Busy,
-                    ForwardError::Malformed(_) => {
-                        Error::Invalid { field: "request", why: Phrase("request-too-large-for-one-log") }
-                    }
-                    ForwardError::Unknown => Error::Unknown,
-                })?;
+            let applied = self.shared.parts.forwarder.propose(bytes, deadline).await.map_err(forward_error)?;
+
             // Every node applied the same outcome. If this node cannot decode it, its version is too old to report what happened.
             let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
-            let outcome = match outcome {
-                Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
-                    Outcome::Confirmed { version: 1, changed: true, node: None }
-                }
-                outcome => outcome,
-            };
-            let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
-            let late = self.explain_expiry(request, not_after, (&outcome, index)).await;
+            let (outcome, index) = with_planted_bugs(outcome, applied.index);
+            let late = self.explain_expiry(request, not_after, &outcome, index).await;
             Ok(WriteResult { late, ..WriteResult::new(outcome, index) })
         })
     }
+
+    /// Keeps a command above the cluster's format level out of the log, because a member that cannot read it would stop there.
+    /// Every proposal of this node passes here. Lagging rows can only show a level that is too low.
+    fn check_format_level(&self, command: &Command) -> Result<(), Error> {
+        if let Err(rejection) = upgrade::check_level(&**self.state(), command)? {
+            return Err(Error::Rejected(rejection, self.consensus().progress().index));
+        }
+        Ok(())
+    }
+
+    /// Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix the problem.
+    fn check_disk_space(&self, role: Role) -> Result<(), Error> {
+        if !matches!(role, Role::Node | Role::Operator)
+            && let Some(low) = self.consensus().low_disks_that_block_writes()
+        {
+            let voters = self.consensus().status().members.iter().filter(|member| member.voter).count();
+            return Err(Error::DisksFull { low: low.len(), voters });
+        }
+        Ok(())
+    }
 }
 
+fn encode_entry(envelope: &Envelope) -> Result<Bytes, Error> {
+    let bytes = codec::encode_envelope(envelope);
+    if bytes.len() <= codec::ENTRY_BYTES_MAX {
+        return Ok(Bytes::from(bytes));
+    }
+    Err(match envelope.command {
+        Command::Batch(_) => Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") },
+        _ => Error::Invalid { field: "document", why: Phrase("request-too-large-for-one-log") },
+    })
+}
+
+fn forward_error(error: ForwardError) -> Error {
+    match error {
+        ForwardError::NoLeader => Error::Unavailable { why: Phrase("request-no-leader-accepts-writes") },
+        ForwardError::Busy => Error::Busy,
+        ForwardError::Malformed(_) => Error::Invalid { field: "request", why: Phrase("request-too-large-for-one-log") },
+        ForwardError::Unknown => Error::Unknown,
+    }
+}
+
+/// Returns the outcome and its log index unchanged, unless a test has planted a bug.
+fn with_planted_bugs(outcome: Outcome, index: u64) -> (Outcome, u64) {
+    let outcome = match outcome {
+        Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
+            Outcome::Confirmed { version: 1, changed: true, node: None }
+        }
+        outcome => outcome,
+    };
+    (outcome, index - u64::from(planted(Bug::EarlierIndexTold)))
+}
+
+/// Returns the keyed digest by which the rules tell a retry from a different request with the same id.
 pub(crate) fn tag(
     keyring: &Keyring,
     actor: &Actor,

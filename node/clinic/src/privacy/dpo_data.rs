@@ -150,7 +150,7 @@ impl Privacy<'_> {
     /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
     /// affect it. Blocks.
     fn next_affected(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
-        let (view, open) = (self.view(), || self.0.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (view, open) = (self.view(), || self.shared.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
         let (seen, kept) =
             (rows::audit_head(view)?.sequence, open().take_if(|rest| rest.after == after && rest.scope == scope));
         let mut patients = match kept {

@@ -12,7 +12,7 @@ use plantao_node_store::crypto::{PassphraseCost, RecoveryKey, RootKey, Slot};
 use zeroize::Zeroizing;
 
 impl Privacy<'_> {
-    /// Creates a root key and its recovery key, and proposes the rotation. `paper` is the current recovery key, unless lost.
+    /// Creates a root key and its recovery key, and proposes the rotation. `recovery_key` is the current one, unless lost.
     ///
     /// # Errors
     /// The recovery key is wrong, the rules reject the rotation, or this node has no root key.
@@ -28,7 +28,7 @@ impl Privacy<'_> {
         } else {
             self.decrypt_with_recovery_key(recovery_key, None).await?;
         }
-        let (cluster, entropy) = (self.keyring().cluster(), self.0.parts.entropy.clone());
+        let (cluster, entropy) = (self.keyring().cluster(), self.shared.parts.entropy.clone());
         let making = blocking(move || {
             let (root, phrase) = (RootKey::generate(&*entropy), RecoveryKey::generate(&*entropy));
             Slot::wrap_for_recovery(&root, cluster, &phrase, cost, &*entropy)

@@ -151,7 +151,8 @@ impl Programs<'_> {
         }
     }
 
-    /// Decrypts a selected object. Missing rows give `Error::Erased`, because only an erasure removes the rows behind a `ObjectFacts`.
+    /// Decrypts a selected object. Missing rows give `Error::Erased`, because only an erasure removes the rows behind an
+    /// `ObjectFacts`.
     pub(super) fn decrypt_selected(
         &self,
         actor: &Actor,

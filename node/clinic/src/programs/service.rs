@@ -15,9 +15,10 @@ type Answer<T> = Result<Response<T>, Status>;
 impl rpc::public::ProgramService for PublicServices {
     async fn manage_program(&self, request: Request<v1::ManageProgramRequest>) -> Answer<v1::ManageProgramResponse> {
         let (who, message) = (caller(&request)?, request.get_ref());
-        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
-        let draft = super::convert::draft(&self.0, message).map_err(to_status)?;
-        let written = Calls::new(&self.0).write(&who, header, "ManageProgram", &message.encode_to_vec(), draft).await;
+        let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
+        let draft = super::convert::draft(&self.requests, message).map_err(to_status)?;
+        let written =
+            Calls::new(&self.requests).write(&who, header, "ManageProgram", &message.encode_to_vec(), draft).await;
         Ok(Response::new(v1::ManageProgramResponse { outcome: convert::outcome(written.map_err(to_status)?) }))
     }
 
@@ -30,13 +31,13 @@ impl rpc::public::ProgramService for PublicServices {
             .into_iter()
             .map(super::convert::program)
             .collect();
-        Ok(Response::new(v1::ListProgramsResponse { as_of: convert::as_of(&reading, self.0.node()), programs }))
+        Ok(Response::new(v1::ListProgramsResponse { as_of: convert::as_of(&reading, self.requests.node()), programs }))
     }
 
     async fn issue_token(&self, request: Request<v1::IssueTokenRequest>) -> Answer<v1::IssueTokenResponse> {
         let (who, message) = (caller(&request)?, request.get_ref());
         let (secret, token) = (token(&message.secret).map_err(to_status)?, token(&message.token).map_err(to_status)?);
-        Programs::new(&self.0).issue_token(&who, secret, token).await.map_err(to_status)?;
+        Programs::new(&self.requests).issue_token(&who, secret, token).await.map_err(to_status)?;
         Ok(Response::new(v1::IssueTokenResponse { lifetime_ms: super::convert::TOKEN_MS }))
     }
 
@@ -46,29 +47,33 @@ impl rpc::public::ProgramService for PublicServices {
         Ok(Response::new(v1::GetGrantResponse {
             program_id: convert::wire(program.id.as_bytes()),
             grant,
-            format_level: self.0.level().map_err(to_status)?,
+            format_level: self.requests.level().map_err(to_status)?,
         }))
     }
 
     async fn locate_chart(&self, request: Request<v1::LocateChartRequest>) -> Answer<v1::LocateChartResponse> {
         let actor = self.program(&caller_allowing_token(&request)?).await?.actor();
         let patient = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
-        let unit = Calls::new(&self.0).unit_of_chart(&actor, patient).await.map_err(to_status)?;
+        let unit = Calls::new(&self.requests).unit_of_chart(&actor, patient).await.map_err(to_status)?;
         Ok(Response::new(v1::LocateChartResponse { unit_id: convert::wire(unit.as_bytes()) }))
     }
 
     async fn select(&self, request: Request<v1::SelectRequest>) -> Answer<v1::SelectResponse> {
         let who = caller_allowing_token(&request)?;
         let (selection, extent) = convert_selections::selection(request.get_ref()).map_err(to_status)?;
-        self.0.wait_for_consistency(Consistency::Linearizable).await.map_err(to_status)?;
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(to_status)?;
         let actor = self.program(&who).await?.actor();
-        let page = Programs::new(&self.0).select(actor, selection, extent).await.map_err(to_status)?;
-        convert_selections::page(&self.0, page).map(Response::new).map_err(to_status)
+        let page = Programs::new(&self.requests).select(actor, selection, extent).await.map_err(to_status)?;
+        convert_selections::page(&self.requests, page).map(Response::new).map_err(to_status)
     }
 }
 
 impl PublicServices {
     async fn program(&self, who: &Caller) -> Result<super::convert::ProgramRow, Status> {
-        Calls::new(&self.0).calling_program(who).await.and_then(|found| found.ok_or(Error::Denied)).map_err(to_status)
+        Calls::new(&self.requests)
+            .calling_program(who)
+            .await
+            .and_then(|found| found.ok_or(Error::Denied))
+            .map_err(to_status)
     }
 }

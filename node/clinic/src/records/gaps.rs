@@ -1,4 +1,5 @@
-//! Why a chart may be incomplete. This module adds the patient's own gaps to those of the cluster, which `outbox::gaps` finds.
+//! Finds the reasons why a chart may be incomplete. This module adds the patient's own gaps to those of the cluster, which
+//! `outbox::gaps` finds.
 
 use super::Records;
 use crate::outbox::gaps::Gap;

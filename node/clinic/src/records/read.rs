@@ -24,7 +24,7 @@ impl Records<'_> {
         self.decrypt_record(id, row, version)
     }
 
-    /// Equivalent to `Requests::begin` followed by [`Self::record`], but faster: it audits the expected version while it
+    /// Equivalent to `Calls::begin_read` followed by [`Self::record`], but faster: it audits the expected version while it
     /// waits for the leader. If the record changed meanwhile, the audit trail has both versions. If no leader answers, the trail
     /// has a read that returned nothing. A real read is never missing from the trail.
     ///

@@ -41,7 +41,7 @@ writes! {
         let author_name = Profiles::new(&requests).author_names(authors).map_err(to_status)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
             author_name,
-            as_of: common::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.requests.node()),
             head: Some(convert::open_record_head(&requests, &open)),
             document: open.document.into(),
             reason: open.reason,

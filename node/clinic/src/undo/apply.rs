@@ -54,7 +54,7 @@ pub struct RestoredObjects {
 
 impl Undo<'_> {
     /// Restores a scope to an earlier time, as far as the caller may, and returns the plan of the remaining items. Ends early if
-    /// the receiver of the progress channel `told` is dropped.
+    /// the receiver of `progress` is dropped.
     ///
     /// # Errors
     /// As [`Self::plan_restore`]; the first plan is not the one that the caller saw; or a write has an unknown outcome. The
@@ -142,7 +142,7 @@ impl Undo<'_> {
     }
 }
 
-/// One round of writes.
+/// Proposes the writes of one plan of an undo.
 struct UndoWriter<'a> {
     requests: &'a Requests,
     actor: Actor,

@@ -1,4 +1,4 @@
-//! Finds the author of changes whom a name means.
+//! Resolves a typed name to the actors that it may refer to.
 //!
 //! ```text
 //! a user of the web app         julia                       also found as centro/reception/julia
@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 const ASSERTED_MAX: usize = 20_000;
 
 impl Undo<'_> {
-    /// Everybody whom `name` can mean, each with the units in which they work. Blocks.
+    /// Returns every actor that `name` may refer to, each with the units in which they work. Blocks.
     pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
         let (view, name) = (&**self.state(), name.trim().to_lowercase());
         let certificates = certificates(view)?;

@@ -11,7 +11,7 @@ const UNITS_MAX: usize = 1_000;
 
 /// The facts that the rows give about a scope.
 pub struct ScopeDescription {
-    /// Everybody whom the name can mean.
+    /// Every actor that the author's name may refer to.
     pub authors: Vec<ActorId>,
     /// The scope's unit; or else the unit of its object, the units of its author, the caller's unit, or all units, in that order.
     pub units: Vec<UnitId>,
@@ -20,7 +20,7 @@ pub struct ScopeDescription {
 }
 
 impl Undo<'_> {
-    /// Describes `scope`, and looks for the author `changed_by` unless that is empty. `network` is the cluster's short name.
+    /// Describes `scope`, and looks for the author `changed_by` unless that is empty. `cluster` is the cluster's short name.
     ///
     /// # Errors
     /// As [`Self::check_restore`].

@@ -42,8 +42,8 @@ impl rpc::public::HistoryService for PublicServices {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(to_status)?;
         let since = common::time_after_1970("since_ms", request.get_ref().since_ms).map_err(to_status)?;
-        let found = Audit::new(&self.0).unit_changes(&actor, unit, since).await.map_err(to_status)?;
-        Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.0.node()), found)))
+        let found = Audit::new(&self.requests).unit_changes(&actor, unit, since).await.map_err(to_status)?;
+        Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.requests.node()), found)))
     }
 
     async fn describe_restore_scope(
@@ -54,7 +54,7 @@ impl rpc::public::HistoryService for PublicServices {
         let cluster = caller(&request)?.leaf.identity.cluster().to_string();
         let (actor, _) = self.begin_read(&request, None).await?;
         let description =
-            Undo::new(&self.0).describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
+            Undo::new(&self.requests).describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
         Ok(Response::new(convert::description(&description)))
     }
 
@@ -69,8 +69,8 @@ impl rpc::public::HistoryService for PublicServices {
         let (actor, reading) = self.begin_read(&request, None).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.
-        Undo::new(&self.0).check_restore(&actor, &scope, at).await.map_err(to_status)?;
-        let requests = self.0.clone();
+        Undo::new(&self.requests).check_restore(&actor, &scope, at).await.map_err(to_status)?;
+        let requests = self.requests.clone();
         let planned = async move {
             let plan = Undo::new(&requests).plan_restore(&actor, &scope, at, None).await?;
             let names = plan_names(&requests, Undo::new(&requests).names_in(&actor, &plan).await?, &plan)?;
@@ -92,9 +92,9 @@ impl rpc::public::HistoryService for PublicServices {
         let who = caller(&request)?;
         let restore = convert::restore(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        Undo::new(&self.0).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
+        Undo::new(&self.requests).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
         let (sender, done) = mpsc::channel(RESULTS_QUEUE_MAX);
-        let requests = self.0.clone();
+        let requests = self.requests.clone();
         // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
         let applied = work::spawn(async move {
             let left = Undo::new(&requests).apply_restore(&who, &restore, &sender).await?;

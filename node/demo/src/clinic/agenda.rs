@@ -19,7 +19,7 @@ const SERVICES: [(&str, i64); 5] =
     [("Laser", 60), ("Avaliação", 30), ("Toxina botulínica", 45), ("Retorno", 30), ("Peeling", 45)];
 pub(super) const WAITING: &str = "Débora Sant'Anna";
 
-/// Fills today. A second start on the same day changes nothing.
+/// Fills today's agenda. A second start on the same day changes nothing.
 pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
     let now = jiff::Timestamp::now().to_zoned_datetime(find_zone(ZONE_DEFAULT).ok().context("no time zone")?);
     let (debora, is_new) = register_featured(centro).await?;

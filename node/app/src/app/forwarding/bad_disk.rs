@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The web app calls this method to learn why it cannot work, so a node with a bad disk still serves it.
 const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
 
-/// While this node's disk is faulty, publishes in `found` another node that can serve requests.
+/// While this node's disk is faulty, publishes in `target` another node that can serve requests.
 pub(in crate::app) async fn find_forward_target(
     consensus: Consensus,
     local_identity: LocalIdentity,

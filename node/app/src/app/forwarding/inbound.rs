@@ -24,22 +24,31 @@ const IN_FLIGHT_MAX: usize = 512;
 pub(in crate::app) struct ForwardedRequests {
     authorizer: PeerAuthorizer,
     consensus: Consensus,
-    /// Checks a client's certificate and counts its requests, as on this node's own public port.
-    public: (PlaneLayer, RequestMeter),
+    /// Checks a client's certificate, as on this node's own public port.
+    public_layer: PlaneLayer,
+    meter: RequestMeter,
     services: Router,
     in_flight: Arc<Semaphore>,
 }
 
 impl ForwardedRequests {
-    /// Serves relayed requests with `services`, if `public` admits their caller and a member relays them.
+    /// Serves forwarded requests with `services`, if `public_layer` admits their caller and a member forwards them.
     pub(in crate::app) fn new(
         authorizer: PeerAuthorizer,
         consensus: Consensus,
-        public: (PlaneLayer, RequestMeter),
+        public_layer: PlaneLayer,
+        meter: RequestMeter,
         services: Router,
     ) -> Self {
-        debug_assert_eq!(public.0.plane(), Plane::Public);
-        Self { authorizer, consensus, public, services, in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)) }
+        debug_assert_eq!(public_layer.plane(), Plane::Public);
+        Self {
+            authorizer,
+            consensus,
+            public_layer,
+            meter,
+            services,
+            in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
+        }
     }
 
     /// Returns a handler that serves forwarded client requests and health checks, and passes all other requests to `others`.
@@ -65,8 +74,7 @@ impl ForwardedRequests {
             Ok(None) => self.services.clone().call(request).await,
             Ok(Some(caller)) => {
                 request.extensions_mut().insert(caller);
-                let (plane, meter) = &self.public;
-                plane.layer(meter.layer(self.services.clone())).call(request).await
+                self.public_layer.layer(self.meter.layer(self.services.clone())).call(request).await
             }
         };
         match answered {

@@ -29,7 +29,7 @@ const LANE: Lane = Lane::Bulk;
 /// The id and address of the node that requests are forwarded to, if there is one.
 pub(in crate::app) type ForwardTarget = Option<(u64, String)>;
 
-/// Keeps `found` set to a node that serves clients, preferring the leader. Never returns.
+/// Keeps `target_sender` set to a node that serves clients, preferring the leader. Never returns.
 pub(in crate::app) async fn find_target(
     consensus: Consensus,
     local_identity: LocalIdentity,

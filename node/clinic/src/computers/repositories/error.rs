@@ -1,4 +1,4 @@
-//! Why a request of restic was not served.
+//! The errors of restic's requests.
 
 use crate::images;
 use crate::pipeline;

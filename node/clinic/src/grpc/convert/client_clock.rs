@@ -1,4 +1,4 @@
-//! Words the rejection of a request whose deadline is wrong because the client's clock is wrong.
+//! Explains the rejection of a request whose deadline is wrong because the client's clock is wrong.
 
 use crate::pipeline::DeadlineTimes;
 use plantao_net::time::format_rfc3339;

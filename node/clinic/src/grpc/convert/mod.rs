@@ -48,7 +48,7 @@ pub fn status(error: &Error) -> Status {
     coded_status(grpc, error, error.code(), error.had_no_effect())
 }
 
-/// A refusal with its code and remedy, for an answer that has room for one sentence only.
+/// Formats a rejection with its code and remedy, for a response that has room for only one sentence.
 pub fn refusal(rejection: &Rejection) -> Text {
     Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code())))
 }

@@ -109,7 +109,7 @@ impl LocalChunks {
         self.0.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Stores a chunk durably on this node. `of` is the chunk's upload and its sequence number in that upload.
+    /// Stores a chunk durably on this node. `upload_position` is the chunk's upload and its sequence number in that upload.
     ///
     /// # Errors
     /// See [`StoreChunkError`]. A retry is harmless.

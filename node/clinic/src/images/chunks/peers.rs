@@ -85,7 +85,7 @@ impl ChunkPeers {
         Self { us, consensus, channels, permits: Arc::default(), bandwidth }
     }
 
-    /// The bandwidth limits of the links. Callers must get a pass there before they move a chunk.
+    /// The bandwidth limits of the links. Callers must acquire a permit there before they move a chunk.
     pub fn bandwidth(&self) -> &Bandwidth {
         &self.bandwidth
     }
@@ -106,7 +106,7 @@ impl ChunkPeers {
         self.consensus.reachability().is_overdue(node.0, std::time::Instant::now()) || !self.is_reachable(node)
     }
 
-    /// Completes once a node is silent while `needs_another_run` holds. A node that has only just returned gets a moment to answer.
+    /// Completes once a node is silent while `is_awaited` holds. A node that has only just returned gets a moment to answer.
     pub(crate) async fn wait_for_silence(&self, node: NodeId, is_awaited: impl Fn() -> bool) {
         loop {
             sleep(CHECK_INTERVAL).await;
@@ -135,7 +135,8 @@ impl ChunkPeers {
         Ok((client, self.us.header(node.0)))
     }
 
-    /// Stores a chunk on another node; `of` is the chunk's upload. At most [`IN_FLIGHT_MAX`] puts to one node run at once, and
+    /// Stores a chunk on another node; `upload_position` is the chunk's upload. At most [`IN_FLIGHT_MAX`] puts to one node run
+    /// at once, and
     /// others wait. A cancelled call may still take effect on the node, which is harmless.
     ///
     /// # Errors
@@ -165,7 +166,7 @@ impl ChunkPeers {
     }
 
     /// Like [`Self::get`], for background work. The other node applies its bandwidth cap, which takes time. Call
-    /// [`super::Bandwidth::pass`] on this node first.
+    /// [`super::Bandwidth::acquire`] on this node first.
     ///
     /// # Errors
     /// See [`PeerError`].

@@ -7,7 +7,7 @@ use plantao_node_rules::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, l
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, PlacementCandidate, PlacementRules, place_copies};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns the nodes for an image, in ascending order. Units that are `away` are skipped if that costs no copy. An off-site node
+/// Returns the nodes for an image, in ascending order. Unreachable units are skipped if that costs no copy. An off-site node
 /// is never skipped, because its copy may come later. If the placement rules cannot be met, returns all nodes, and the cluster's
 /// rules decide whether they are enough.
 ///

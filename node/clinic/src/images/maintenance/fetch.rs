@@ -63,7 +63,7 @@ impl PeerBackoff {
     }
 }
 
-/// Returns the backoff for a failure that follows `times` earlier failures.
+/// Returns the backoff for a failure that follows `failures` earlier failures.
 pub(super) fn backoff(times: u32, first: Duration, longest: Duration) -> Duration {
     first.saturating_mul(1_u32.checked_shl(times.min(16)).unwrap_or(u32::MAX)).min(longest)
 }
@@ -74,7 +74,7 @@ pub(super) enum ChunkSource {
     /// The local directory is believed to have the chunk.
     Local,
     /// The nodes to try, in order, and whether the link to the first is capped.
-    Peers(Vec<NodeId>, bool),
+    Peers { nodes: Vec<NodeId>, is_capped: bool },
 }
 
 impl ChunkMaintenance {
@@ -94,7 +94,7 @@ impl ChunkMaintenance {
             (bandwidth.calendar(*node).cap(minute) == BandwidthCap::Bits(0), !self.peers.is_reachable(*node))
         });
         let first = *usable.first().ok_or(FetchError::NoAnswer)?;
-        Ok(ChunkSource::Peers(usable, bandwidth.is_capped(first)))
+        Ok(ChunkSource::Peers { nodes: usable, is_capped: bandwidth.is_capped(first) })
     }
 
     /// Obtains one chunk for the local directory. A transfer from another node waits for its turn on that link.
@@ -106,7 +106,7 @@ impl ChunkMaintenance {
     ) -> Result<ChunkReceipt, FetchError> {
         let QueuedChunk { id, bytes, lane, taken_at } = chunk;
         let others = match choose_source {
-            ChunkSource::Peers(others, _) => others,
+            ChunkSource::Peers { nodes, .. } => nodes,
             ChunkSource::Local => {
                 let (good, receipt) = self.chunks.verify(&[id]).await.map_err(FetchError::Store)?;
                 if good == [true] {
@@ -114,7 +114,7 @@ impl ChunkMaintenance {
                 }
                 // The local copy was bad or gone, and the directory now knows that it is missing.
                 match self.choose_source(failing, id)? {
-                    ChunkSource::Peers(others, _) => others,
+                    ChunkSource::Peers { nodes, .. } => nodes,
                     ChunkSource::Local => return Err(FetchError::NoAnswer),
                 }
             }

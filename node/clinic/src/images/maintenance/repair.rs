@@ -70,7 +70,11 @@ struct PartWork {
 }
 
 enum RepairResult {
-    Fetched(QueuedChunk, Result<ChunkReceipt, FetchError>, bool),
+    Fetched {
+        chunk: QueuedChunk,
+        result: Result<ChunkReceipt, FetchError>,
+        is_capped: bool,
+    },
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
     Listed(Result<Vec<WantedPart>, ViewFault>),
     /// The lost chunks, with the directory's `departures` counter at the start of the comparison. The counter is `None` if the
@@ -340,7 +344,7 @@ impl Repair {
                     continue;
                 }
             };
-            let is_capped = matches!(source, ChunkSource::Peers(_, true));
+            let is_capped = matches!(source, ChunkSource::Peers { is_capped: true, .. });
             if is_capped && self.capped_in_flight {
                 // Only one fetch at a time waits for a capped link, because a newer chunk may be queued before this chunk's turn.
                 held_back.push(chunk);
@@ -351,7 +355,7 @@ impl Repair {
             let (maintenance, failing) = (self.maintenance.clone(), self.failing.clone());
             self.jobs.spawn(async move {
                 let on_fetched = maintenance.obtain_chunk(&failing, chunk, source).await;
-                RepairResult::Fetched(chunk, on_fetched, is_capped)
+                RepairResult::Fetched { chunk, result: on_fetched, is_capped }
             });
         }
         for chunk in held_back {
@@ -361,9 +365,9 @@ impl Repair {
 
     fn handle_result(&mut self, done: RepairResult) {
         match done {
-            RepairResult::Fetched(chunk, on_fetched, was_thin) => {
+            RepairResult::Fetched { chunk, result: on_fetched, is_capped } => {
                 self.in_flight.remove(&chunk.id);
-                if was_thin {
+                if is_capped {
                     self.capped_in_flight = false;
                 }
                 self.on_fetched(chunk, on_fetched);

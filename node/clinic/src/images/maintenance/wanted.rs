@@ -81,7 +81,8 @@ pub(super) fn parts_without_receipt(
     Ok(found)
 }
 
-/// Returns the parts of these uploads that [`parts_without_receipt`] would find, in upload order. Adds them to `skip`, and reduces `room`.
+/// Returns the parts of these uploads that [`parts_without_receipt`] would find, in upload order. Adds them to `skip`, and
+/// reduces `budget`.
 pub(super) fn parts_without_receipt_of(
     view: &dyn View,
     (node, registered): (NodeId, StoreIncarnation),

@@ -119,7 +119,7 @@ impl Images {
         (parts, file): (FileParts, &WaitingFile),
         image: NewImage,
     ) -> Result<(), Error> {
-        let (requests, entropy, actor) = (self.requests(), &*self.0.parts.entropy, entry.actor);
+        let (requests, entropy, actor) = (self.requests(), &*self.shared.parts.entropy, entry.actor);
         let upload =
             rows::image_claim(requests.view(), image.image)?.unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
         let command = self.open_command(upload, image, &file.content).await?;

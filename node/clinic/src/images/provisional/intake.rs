@@ -96,7 +96,7 @@ impl Images {
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
             .map_err(|_| pipeline::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
         check_chunk(&image, sequence, &data)?;
-        let intake = self.0.waiting.of(request)?;
+        let intake = self.shared.waiting.of(request)?;
         let mut intake = intake.lock().await;
         let chunker = match intake.take().filter(|(_, declared)| *declared == sha256) {
             _ if sequence == 0 => {
@@ -123,7 +123,7 @@ impl Images {
             *intake = Some((chunker, sha256));
             return Ok(IntakeProgress::Next(sequence + 1));
         }
-        self.0.waiting.end(request);
+        self.shared.waiting.end(request);
         let whole = chunker.finish(None).map_err(|error| ingest_error(error, sequence))?;
         let export_sha256 = whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default();
         let found = ImageDigests { sha256: whole.sha256.to_vec(), export_sha256 };

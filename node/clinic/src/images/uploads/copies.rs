@@ -71,7 +71,7 @@ impl UploadCopies {
         copies
     }
 
-    /// Records the chunk at position `position`. Returns `false` if a different chunk is already there.
+    /// Records the chunk at `position`. Returns `false` if a different chunk is already there.
     pub(super) fn add(&mut self, position: u32, entry: ChunkEntry, bytes: Option<Bytes>) -> bool {
         if let Some(before) = self.entries.get(&position) {
             return *before == entry;

@@ -7,7 +7,7 @@
 //! ```
 //! A session exists only in memory. It ends after the commit and the last copies, when the client does not return, or
 //! with the process. A client that resumes gets a new session, on this node or another, built from the chunks that
-//! nodes have received ([`super::notes`]).
+//! nodes have received ([`super::resume`]).
 
 use super::copies::{SendJob, THUMBNAIL, TargetSite, UploadCopies};
 use crate::images::Images;
@@ -132,7 +132,7 @@ impl UploadSession {
         u32::try_from(chunk_count(self.row.bytes)).unwrap_or(u32::MAX)
     }
 
-    /// Calls `look` with the copies locked.
+    /// Calls `read` with the copies locked.
     pub(super) fn with_copies<T>(&self, look: impl FnOnce(&UploadCopies) -> T) -> T {
         look(&self.copies.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -144,7 +144,7 @@ impl UploadSession {
         done
     }
 
-    /// Waits until `is_so` holds for the copies, the deadline passes, or the session ends. Returns whether `is_so` holds.
+    /// Waits until `condition` holds for the copies, the deadline passes, or the session ends. Returns whether `condition` holds.
     pub(super) async fn wait_until(&self, deadline: Instant, condition: impl Fn(&UploadCopies) -> bool) -> bool {
         let mut changes = self.changes.subscribe();
         loop {
@@ -276,7 +276,7 @@ impl UploadSession {
         Ok(())
     }
 
-    /// Runs one chunk through the cutter, on a blocking thread.
+    /// Hashes one chunk and, if `encrypts` is set, encrypts it, on a blocking thread.
     async fn hash_and_encrypt(
         &self,
         intake: &mut Intake,
@@ -347,7 +347,7 @@ pub(crate) fn ingest_error(error: IngestError, sequence: u32) -> Error {
     match error {
         IngestError::TypeMismatch { declared, found } => Error::TypeMismatch { declared, found },
         IngestError::DigestMismatch => Error::DigestMismatch,
-        // Sizes are compared before the cutter sees a chunk.
+        // Sizes are compared before the chunker sees a chunk.
         IngestError::Empty
         | IngestError::TooLarge { .. }
         | IngestError::TooLong { .. }

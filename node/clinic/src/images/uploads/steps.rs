@@ -226,7 +226,7 @@ impl Images {
     /// Proposes an upload's intent. Returns the outcome and, if it was confirmed, the upload's progress.
     ///
     /// # Errors
-    /// As [`crate::requests::Requests::write`].
+    /// As `Calls::write`.
     pub async fn begin(
         &self,
         caller: &Caller,
@@ -314,7 +314,7 @@ impl Images {
             *placement = self.choose_nodes(image.image)?;
             let chosen = placement.clone();
             // The client's request id keeps its rejection. A new request is harmless, because an upload opens only once.
-            let (now, entropy) = (requests.consensus().cluster_time(), &*self.0.parts.entropy);
+            let (now, entropy) = (requests.consensus().cluster_time(), &*self.shared.parts.entropy);
             let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
             if placement::is_placement_rejected(&Files::new(requests).dry_run(&request)?.outcome) {
                 break;
@@ -376,7 +376,7 @@ impl Images {
         Ok(UploadSlot { turn, ..self.new_slot(session, intake, permit) })
     }
 
-    /// Creates a `UploadSlot` whose deadline is `CALL_TIME_MAX` from now.
+    /// Creates an `UploadSlot` whose deadline is `CALL_TIME_MAX` from now.
     pub(super) fn new_slot(
         &self,
         session: Arc<UploadSession>,
@@ -457,7 +457,7 @@ impl Images {
     /// Abandons an upload.
     ///
     /// # Errors
-    /// As [`crate::requests::Requests::write`].
+    /// As `Calls::write`.
     pub async fn abandon(
         &self,
         caller: &Caller,

@@ -86,10 +86,11 @@ impl PatientRegistry<'_> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        self.0.index.began();
+        self.shared.index.began();
         let (index, mut read) = (self.consensus().progress().index, read);
         let found = loop {
-            let (mut state, requests) = (Arc::clone(&self.0.index.state).lock_owned().await, self.without_forecast());
+            let (mut state, requests) =
+                (Arc::clone(&self.shared.index.state).lock_owned().await, self.without_forecast());
             let stepping = work::blocking(move || {
                 Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
             });
@@ -99,7 +100,7 @@ impl PatientRegistry<'_> {
                 Err(error) => break Err(error),
             }
         };
-        self.0.index.has_ended.store(true, Ordering::Relaxed);
+        self.shared.index.has_ended.store(true, Ordering::Relaxed);
         found
     }
 
@@ -125,7 +126,7 @@ impl PatientRegistry<'_> {
         read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
     ) -> Result<T, Error> {
         let searching = self.with_table(read);
-        match self.0.index.awaited_until() {
+        match self.shared.index.awaited_until() {
             Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
             None => searching.await,
         }
@@ -134,7 +135,7 @@ impl PatientRegistry<'_> {
     /// Returns once the table holds nothing of the patients who are erased by now.
     pub(crate) async fn drop_erased_names(&self) {
         if self.with_table(|_| ()).await.is_err() {
-            *self.0.index.state.lock().await = IndexState::default();
+            *self.shared.index.state.lock().await = IndexState::default();
         }
     }
 }

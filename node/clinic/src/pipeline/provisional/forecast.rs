@@ -47,25 +47,28 @@ pub(crate) struct ForecastView {
 }
 
 /// A view of changes on top of the rows at one log index.
-struct Overlay<'a>(&'a Changes, &'a dyn View);
+struct Overlay<'a> {
+    changes: &'a Changes,
+    base: &'a dyn View,
+}
 
 impl View for Overlay<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        self.0.get(key).map_or_else(|| self.1.get(key), |value| Ok(value.clone()))
+        self.changes.get(key).map_or_else(|| self.base.get(key), |value| Ok(value.clone()))
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        range_over(self.0, from..to, order, limit, |limit| self.1.range(from, to, order, limit))
+        range_over(self.changes, from..to, order, limit, |limit| self.base.range(from, to, order, limit))
     }
 }
 
 impl View for Forecast {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        Overlay(&self.layer().rows, &*self.committed).get(key)
+        Overlay { changes: &self.layer().rows, base: &*self.committed }.get(key)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        Overlay(&self.layer().rows, &*self.committed).range(from, to, order, limit)
+        Overlay { changes: &self.layer().rows, base: &*self.committed }.range(from, to, order, limit)
     }
 }
 
@@ -119,7 +122,7 @@ impl Requests {
     /// Returns the handle for one call. It sees the forecast if the caller opts in and there is, or could be, provisional work.
     #[must_use]
     pub fn with_view_for(&self, caller: &Caller) -> Self {
-        if self.1.is_some() || !caller.accepts_provisional {
+        if self.forecast_view.is_some() || !caller.accepts_provisional {
             return self.clone();
         }
         let forecast = self.outbox().queue().forecast.clone();
@@ -127,17 +130,21 @@ impl Requests {
             Majority::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
         let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.can_accept());
         let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
-        Self(Arc::clone(&self.0), forecast.map(|forecast| ForecastView { forecast, is_local }))
+        self.with_forecast_view(forecast.map(|forecast| ForecastView { forecast, is_local }))
+    }
+
+    fn with_forecast_view(&self, forecast_view: Option<ForecastView>) -> Self {
+        Self { shared: Arc::clone(&self.shared), forecast_view }
     }
 
     /// Returns a handle that sees only the committed state.
     #[must_use]
     pub(crate) fn without_forecast(&self) -> Self {
-        Self(Arc::clone(&self.0), None)
+        self.with_forecast_view(None)
     }
 
     pub(crate) fn with_forecast(&self, forecast: &Arc<Forecast>) -> Self {
-        Self(Arc::clone(&self.0), Some(ForecastView { forecast: Arc::clone(forecast), is_local: true }))
+        self.with_forecast_view(Some(ForecastView { forecast: Arc::clone(forecast), is_local: true }))
     }
 
     /// Returns a handle with a private, empty forecast, for encrypting one batch. It never contacts the leader.
@@ -145,10 +152,11 @@ impl Requests {
         self.with_forecast(&self.empty_forecast())
     }
 
-    /// Applies the envelope to a [`Self::scratch_forecast`], so that the sketch sees its writes. Returns the predicted outcome.
+    /// Applies the envelope to a [`Self::scratch_forecast`], so that the batch's later writes see its changes. Returns the
+    /// predicted outcome.
     pub(crate) fn apply_to_scratch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
         let (outcome, rows) = predict(self.view(), envelope)?;
-        if let (Some(forecast_view), Outcome::Confirmed { changed: true, .. }) = (&self.1, &outcome) {
+        if let (Some(forecast_view), Outcome::Confirmed { changed: true, .. }) = (&self.forecast_view, &outcome) {
             forecast_view.forecast.add_rows(rows);
         }
         Ok(outcome)
@@ -161,7 +169,7 @@ impl Requests {
 
     /// The rows that this handle sees.
     pub fn view(&self) -> &(dyn View + Sync) {
-        match &self.1 {
+        match &self.forecast_view {
             Some(forecast_view) => &*forecast_view.forecast,
             None => &**self.state(),
         }
@@ -169,18 +177,18 @@ impl Requests {
 
     /// Runs short reads at one log index, and returns the time of the last change that they see.
     pub(crate) fn read_consistently(&self, reader: &mut dyn FnMut(&dyn View)) -> ClusterTime {
-        let Some(forecast_view) = &self.1 else {
+        let Some(forecast_view) = &self.forecast_view else {
             self.state().read(&mut |view, _| reader(view));
             return ClusterTime::default();
         };
         let layer = forecast_view.forecast.layer();
-        self.state().read(&mut |view, _| reader(&Overlay(&layer.rows, view)));
+        self.state().read(&mut |view, _| reader(&Overlay { changes: &layer.rows, base: view }));
         layer.time
     }
 
     /// The patients whom the forecast of this handle has registered or changed.
     pub(crate) fn provisional_patients(&self) -> BTreeSet<PatientId> {
-        let Some(forecast_view) = &self.1 else { return BTreeSet::new() };
+        let Some(forecast_view) = &self.forecast_view else { return BTreeSet::new() };
         let layer = forecast_view.forecast.layer();
         let keys = layer.rows.range(vec![prefix::PATIENT]..vec![prefix::PATIENT + 1]);
         keys.filter_map(|(key, _)| key.last_chunk().copied().map(PatientId::from_bytes)).collect()
@@ -188,28 +196,28 @@ impl Requests {
 
     /// Whether this handle answers without asking a leader.
     pub(crate) fn is_local(&self) -> bool {
-        self.1.as_ref().is_some_and(|forecast_view| forecast_view.is_local)
+        self.forecast_view.as_ref().is_some_and(|view| view.is_local)
     }
 
     /// Whether this handle's responses may include provisional work.
     pub(crate) fn is_provisional(&self) -> bool {
-        self.1.as_ref().is_some_and(|forecast_view| forecast_view.is_local || forecast_view.forecast.shows_work())
+        self.forecast_view.as_ref().is_some_and(|view| view.is_local || view.forecast.shows_work())
     }
 
     /// Returns the version number that clients see. A provisional version has a separate number, because the forecast's version 2
     /// need not become the cluster's version 2.
     pub fn shown_version(&self, object: Object, version: u32) -> u32 {
         let request_that_made = self
-            .1
+            .forecast_view
             .as_ref()
-            .and_then(|forecast_view| forecast_view.forecast.layer().version_origins.get(&(object, version)).copied());
+            .and_then(|view| view.forecast.layer().version_origins.get(&(object, version)).copied());
         request_that_made.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
     }
 
     /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
     pub(crate) fn version_of(&self, request: RequestId) -> Result<Option<u32>, Error> {
         if let Some(version) =
-            self.1.as_ref().and_then(|forecast_view| forecast_view.forecast.layer().versions.get(&request).copied())
+            self.forecast_view.as_ref().and_then(|view| view.forecast.layer().versions.get(&request).copied())
         {
             return Ok(Some(version));
         }

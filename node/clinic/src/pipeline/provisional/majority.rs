@@ -51,7 +51,7 @@ pub struct DeliveryRound {
 }
 
 handle! {
-    /// Tells how long this node has lacked a majority, and what it may still do.
+    /// Reports how long this node has lacked a majority, and what it may still do.
     pub struct Majority;
 }
 

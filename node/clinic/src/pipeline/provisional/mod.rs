@@ -67,7 +67,7 @@ impl Outbox {
 
 impl Requests {
     pub(crate) fn outbox(&self) -> &Outbox {
-        &self.0.parts.outbox
+        &self.shared.parts.outbox
     }
 }
 

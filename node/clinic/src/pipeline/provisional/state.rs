@@ -67,6 +67,11 @@ impl Requests {
         Ok((state, unit))
     }
 
+    /// Returns the unit whose work this node accepts while it is cut off.
+    pub(crate) fn home_unit(&self) -> Result<Option<UnitId>, Error> {
+        self.outbox_state().map(|(_, unit)| unit)
+    }
+
     pub(crate) fn has_bad_disk(&self) -> bool {
         self.consensus().disk_fault(self.node().0).is_some()
     }

@@ -78,8 +78,7 @@ impl Majority<'_> {
     }
 
     pub(crate) fn extension_by(&self, person: &PersonRow) -> Result<i64, Error> {
-        let is_here =
-            self.outbox_state()?.1.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
+        let is_here = self.home_unit()?.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
         let may_extend = self.is_local() && is_here && person.duties().roles().contains(&Role::Manager);
         self.next_limit_ms().filter(|_| may_extend).ok_or(Error::Denied)
     }
@@ -87,7 +86,7 @@ impl Majority<'_> {
     /// Whether the patient is registered or treated in this node's home unit. A provisional booking does not count, because a
     /// dismissed person could have made it.
     pub(crate) fn is_of_home_unit(&self, actor: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool, Error> {
-        let (view, unit) = (self.view(), self.outbox_state()?.1);
+        let (view, unit) = (self.view(), self.home_unit()?);
         for id in rows::merged_registrations(view, patient)? {
             if rows::patient(view, id)?.map(|row| row.unit) == unit {
                 return Ok(true);
@@ -103,7 +102,7 @@ impl Majority<'_> {
     }
 
     pub(crate) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
-        let home = self.outbox_state()?.1.filter(|home| actor.unit.is_none_or(|own| own == *home));
+        let home = self.home_unit()?.filter(|home| actor.unit.is_none_or(|own| own == *home));
         for id in rows::merged_registrations(self.view(), patient)? {
             let all = rows::agenda(
                 self.view(),
@@ -135,7 +134,7 @@ impl Majority<'_> {
         Ok(match (object, patient.filter(|_| actor.role == Role::Clinician)) {
             (Object::Agenda { unit, days, .. }, _) => {
                 let today = self.today()?;
-                Some(unit) == self.outbox_state()?.1 && today.start <= days.start && days.end <= today.end
+                Some(unit) == self.home_unit()? && today.start <= days.start && days.end <= today.end
             }
             (Object::Record(id), _) if rows::record(self.view(), id)?.is_some_and(|row| row.kind != ALLERGY) => false,
             (Object::Record(_) | Object::Patient(_) | Object::Many, Some(patient)) => {

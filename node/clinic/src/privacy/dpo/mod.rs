@@ -1,8 +1,8 @@
 //! Alerts and deadlines for the data protection officer (docs/decisions/security.md). The rules are in `rules::security::dpo`.
 //!
 //! ```text
-//! trail ─► tally ─► overseer: the leader raises alerts          calendar ─► duties ─► overseer: the leader reminds
-//! places: the country of each node and copy                     statistics: counts without identities
+//! audit trail ─► unusual_use ─► alerts: the leader raises them    calendar ─► duties ─► alerts: the leader reminds
+//! residency: the country of each node and copy                    statistics: counts without identities
 //! ```
 
 mod alerts;

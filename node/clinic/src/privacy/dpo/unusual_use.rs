@@ -41,7 +41,7 @@ pub(super) struct UsageCounter {
     minutes: BTreeMap<(Series, i64), MinuteCounts>,
     /// The minutes whose preceding hour has gained entries since the last call of `find_unusual_uses`.
     changed: BTreeSet<(Series, i64)>,
-    /// For each person: the current visit, and the one before.
+    /// For each person: the current use of a web app, and the one before.
     web_app_uses: BTreeMap<ActorId, (ProgramUse, Option<ProgramUse>)>,
     found: Vec<UnusualUse>,
     /// The most charts read in one hour, by program and day, since the last call of `take_peaks`.
@@ -176,7 +176,7 @@ mod tests {
     /// 19 April 2027, midnight in São Paulo.
     const MIDNIGHT_MS: i64 = 1_808_103_600_000;
 
-    /// Builds the entry of a read through the web app numbered `page`. With 0, a program reads on its own behalf.
+    /// Builds the entry of a read through the web app numbered `web_app`. With 0, a program reads on its own behalf.
     fn read(web_app: u8, patient: u8, minute: i64) -> AuditEntry {
         let through =
             (web_app > 0).then_some(ViaProgram { program: ActorId::from_bytes([web_app; 16]), is_asserted: false });

@@ -179,7 +179,7 @@ fn named_entry(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> C
         DirectoryEntryId::Room(id) => (rows::room(view, id)?.map(|row| (row.unit, row.content)), None),
     };
     let Some((unit, content)) = found else { return Ok(None) };
-    let name = requests.directory(unit, id, &content)?.name;
+    let name = requests.decrypt_directory(unit, id, &content)?.name;
     Ok(Some(v1::NamedEntry { id: wire(id), name, time_zone: zone.unwrap_or_default() }))
 }
 

@@ -61,7 +61,7 @@ pub(crate) fn known_country(code: &str) -> Checked<String> {
     line("country", code, 0, 2)
 }
 
-/// Returns one page of the rows that `keeps` accepts, newest first, and the token of the next page.
+/// Returns one page of the rows that `filter` accepts, newest first, and the token of the next page.
 pub(super) fn page_of_rows<T: Matter>(
     view: &dyn View,
     asked: Option<&v1::Page>,

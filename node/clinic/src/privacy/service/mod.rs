@@ -38,7 +38,7 @@ impl PrivacyOfficerServices {
     }
 
     fn requests(&self) -> &Requests {
-        &self.common.0
+        &self.common.requests
     }
 
     /// Runs `work` under the scan permit. `work` keeps the permit, because it continues if the caller disconnects.
