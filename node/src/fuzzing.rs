@@ -16,7 +16,7 @@ use plantao_node_store::storage::{snapshot, two_slot_file, wal};
 
 pub use plantao_node_store::storage::snapshot::SnapshotId;
 
-/// Round-trips the file `identity`.
+/// Round-trips the node's identity file.
 pub fn identity(bytes: &[u8]) -> Option<Vec<u8>> {
     identities::reencode(bytes)
 }
@@ -26,17 +26,17 @@ pub fn mark(bytes: &[u8]) -> Option<Vec<u8>> {
     recovery_markers::reencode(bytes)
 }
 
-/// Round-trips both slots of the file `watermark`.
+/// Round-trips both slots of the node's watermark file.
 pub fn watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     watermarks::reencode(file)
 }
 
-/// Round-trips both slots of the file `starts`.
+/// Round-trips both slots of the node's starts file.
 pub fn starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     two_slot_file::reencode::<storage::metadata::starts::StartsRecord>(file)
 }
 
-/// Round-trips both slots of the file `peers`.
+/// Round-trips both slots of the node's peers file.
 pub fn peers(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     two_slot_file::reencode::<consensus::peer_memory::PeersRecord>(file)
 }

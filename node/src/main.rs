@@ -2,7 +2,7 @@
 
 mod allocator;
 
-/// Planted bugs are only for `chaos-planted`. If a build could turn one on, this expression would not be constant, and the daemon
+/// Planted bugs are deliberate faults that test the simulation. If this build could turn one on, this expression would not be constant, and the daemon
 /// would not compile (docs/testing.md).
 const _: bool = plantao_node_rules::base::planted::planted(plantao_node_rules::base::planted::Bug::AckBeforeFlush);
 

@@ -13,6 +13,7 @@ use plantao_messages::{Lang, say};
 use plantao_messages_help::{LangOption, language};
 use plantao_node_ops::backup::archive::ReadError;
 use plantao_text::Phrase;
+use std::ffi::OsString;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -92,17 +93,8 @@ pub fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args_os());
     let console = Console::install(language(&words));
     let arguments: Arguments = super::common::help::parse(&words, console.lang);
-    // A service speaks English in its log and to other programs, and so does JSON.
-    let is_service = matches!(arguments.command, Command::Run(_) | Command::Unlock(_) | Command::DrillSandbox);
-    if !is_service && !plantao_messages_help::wants_json(&words) {
-        console.lang.set_process_language();
-    }
-    if matches!(arguments.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
-        && let Ok(zone) = super::archive::arguments::zone()
-    {
-        plantao_messages::show_times_in(zone);
-    }
-    let report = |error: &anyhow::Error| report(error, &arguments.command, console);
+    set_language_and_zone(&arguments.command, &words, console);
+    let report = |error: &anyhow::Error| print_error(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(async_threads())
         .thread_keep_alive(IDLE_THREAD_TIME_MAX)
@@ -152,8 +144,23 @@ pub fn main() -> ExitCode {
     }
 }
 
+/// Sets the language of this process's messages, and the time zone for the commands that print an archive's times.
+fn set_language_and_zone(command: &Command, words: &[OsString], console: Console) {
+    // A service speaks English in its log and to other programs, and so does JSON.
+    let is_service = matches!(command, Command::Run(_) | Command::Unlock(_) | Command::DrillSandbox);
+    if !is_service && !plantao_messages_help::wants_json(words) {
+        console.lang.set_process_language();
+    }
+    if matches!(command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
+        && let Ok(zone) = super::archive::arguments::zone()
+    {
+        plantao_messages::show_times_in(zone);
+    }
+}
+
+/// Prints the error with its causes, and returns the exit code for it.
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
-fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCode {
+fn print_error(error: &anyhow::Error, command: &Command, console: Console) -> ExitCode {
     let mut message = console.lang.say(plantao_text::error_text(error.as_ref()));
     // The archive reader suggests `--from` for another copy, but `setup` calls that flag `--restore`.
     if matches!(command, Command::Setup(_)) && error.is::<ReadError>() {

@@ -58,7 +58,7 @@ impl Cgroup {
         ["sh", "-c", r#"echo $$ >"$0" && exec "$@""#, &processes].map(String::from).into()
     }
 
-    pub(crate) fn limit(&self, most: u64) -> anyhow::Result<()> {
+    pub(crate) fn set_limit(&self, most: u64) -> anyhow::Result<()> {
         self.write(self.limit, &most.to_string())
     }
 

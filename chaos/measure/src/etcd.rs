@@ -86,7 +86,7 @@ fn free_port() -> io::Result<u16> {
 }
 
 impl Etcd {
-    /// Starts one member for each node of `network`, with that node's certificate, in `directory`.
+    /// Starts one member for each node of `cluster`, with that node's certificate, in `directory`.
     pub(crate) async fn start(program: &Path, directory: &Path, cluster: &LocalCluster) -> anyhow::Result<Self> {
         let (servers, context) =
             (Vec::from_iter(cluster.nodes().iter().map(Node::tls_dir)), cluster.context("sistema"));

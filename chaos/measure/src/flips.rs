@@ -62,7 +62,7 @@ struct FlipCounts {
     told: u64,
     /// The flip had no effect: a redundant copy was used, or nothing reads that bit.
     same: u64,
-    /// The rows fell back by some entries, and `verify` reports how many. The intact log replays those entries.
+    /// The rows fell back by some entries, and `plantaod verify` reports how many. The intact log replays those entries.
     older: u64,
     /// The data changed, and nothing reported it.
     silent: u64,
@@ -310,7 +310,7 @@ impl BitFlip {
 }
 
 /// Classifies a file by its path inside the data directory. `None` means that the file is not flipped.
-fn kind(place: &Path) -> Option<&'static str> {
+fn file_kind(place: &Path) -> Option<&'static str> {
     let text = place.to_str()?;
     let first = place.components().next()?.as_os_str().to_str()?;
     Some(match first {
@@ -336,7 +336,7 @@ fn draw_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<BitFlip>
     let mut kinds: BTreeMap<&'static str, Vec<(PathBuf, u64)>> = BTreeMap::new();
     for path in files(data)? {
         let length = fs::metadata(&path)?.len();
-        if let (Some(kind), 1..) = (kind(path.strip_prefix(data)?), length) {
+        if let (Some(kind), 1..) = (file_kind(path.strip_prefix(data)?), length) {
             kinds.entry(kind).or_default().push((path, length));
         }
     }
@@ -394,7 +394,7 @@ enum VerifyVerdict {
     Intact(String),
     /// Damage was found. Holds its description.
     Damage(String),
-    /// `verify` panicked or died from a signal.
+    /// `plantaod verify` panicked or died from a signal.
     Panic(String),
 }
 
@@ -405,7 +405,7 @@ async fn verify(populated: &PopulatedCluster, workspace: &Workspace, at: usize) 
     let output = tokio::time::timeout(HEALED_MAX, command.output()).await.context("verify does not end")??;
     let (out, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     Ok(match output.status.code() {
-        // A panic inside a storage engine is not counted here: `verify` catches it, sets the state aside and reports damage.
+        // A panic inside a storage engine is not counted here: `plantaod verify` catches it, sets the state aside and reports damage.
         None | Some(101) => VerifyVerdict::Panic(error.into_owned()),
         Some(0) => VerifyVerdict::Intact(out.into_owned()),
         Some(9) => {
@@ -493,7 +493,7 @@ mod tests {
 
     #[test]
     fn files_are_classified_by_path_and_refusals_are_normalized() {
-        let of = |text: &str| kind(Path::new(text)).unwrap_or("none");
+        let of = |text: &str| file_kind(Path::new(text)).unwrap_or("none");
         assert_eq!(of("log/r-00_000.wal"), "log");
         assert_eq!(of("state/CHECKPOINT"), "checkpoint");
         assert_eq!(of("state/gen-0000000000000000/0.jnl"), "state");

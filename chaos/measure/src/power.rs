@@ -208,7 +208,8 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         if (lie || nth % CHECK_EVERY == 0) && nth != arguments.times {
             let ledger = load.ledger();
             load.set_paused(true);
-            let found = final_checks::acknowledged(&testbed.cluster, &client, load.stage(), &ledger).await?;
+            let found =
+                final_checks::check_writes_on_each_node(&testbed.cluster, &client, load.stage(), &ledger).await?;
             load.set_paused(false);
             if found.values().any(|report| report.missing + report.different > 0) {
                 print_line(&format!("{nth:>4}  writes are lost: no further cut"));

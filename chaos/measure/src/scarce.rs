@@ -261,7 +261,7 @@ impl ResourceLimit {
             if matches!(shortage, Shortage::Memory) { Cgroup::for_memory("scarce") } else { Cgroup::for_threads() }?;
         group.add_process(pid)?;
         let threads = entries("task")?.saturating_add(THREADS_LEFT);
-        group.limit(if shortage == Shortage::Threads { threads } else { MEMORY_LEFT })?;
+        group.set_limit(if shortage == Shortage::Threads { threads } else { MEMORY_LEFT })?;
         Ok(Self::Group(group))
     }
 

@@ -243,8 +243,8 @@ impl ShapedCluster {
 
     /// Waits until images cross the slow link. Before that, no transfer could affect the bookings.
     async fn wait_for_image_transfer(&self) -> anyhow::Result<()> {
-        let (start, deadline) = (self.backlog().await?, Instant::now() + BULK_WAIT_MAX);
-        while self.backlog().await? >= start {
+        let (start, deadline) = (self.backlog_bytes().await?, Instant::now() + BULK_WAIT_MAX);
+        while self.backlog_bytes().await? >= start {
             if Instant::now() > deadline {
                 bail!("no image reached the off-site node within {} s", BULK_WAIT_MAX.as_secs());
             }
@@ -254,7 +254,7 @@ impl ShapedCluster {
     }
 
     /// Asks a unit for the bytes of images for which the off-site node has no receipt.
-    async fn backlog(&self) -> anyhow::Result<u64> {
+    async fn backlog_bytes(&self) -> anyhow::Result<u64> {
         let status = self.admin(0)?.get_status().await?;
         let off_site = self.cluster.nodes()[OFF_SITE].id();
         let copies =
@@ -288,7 +288,7 @@ impl<'a> ActiveLoad<'a> {
             every: Duration::from_secs(1) / arguments.writes,
             ..LoadOptions::default()
         };
-        let (backlog_before, term) = (site.backlog().await?, site.term().await?);
+        let (backlog_before, term) = (site.backlog_bytes().await?, site.term().await?);
         let applied = AppliedIndexPoller::watch(site.admin(OFF_SITE)?.clone());
         let load = Load::start(&site.client, &options).await?;
         load.set_paused(true);
@@ -300,7 +300,7 @@ impl<'a> ActiveLoad<'a> {
         let (_, ledger) = self.load.stop().await?;
         let last = ledger.acknowledged.iter().map(|write| write.index).max().context("nothing was acknowledged")?;
         self.applied.reach(last).await;
-        let (backlog_after, term) = (self.site.backlog().await?, self.site.term().await?);
+        let (backlog_after, term) = (self.site.backlog_bytes().await?, self.site.term().await?);
         let seen = self.applied.stop();
         let counted: Vec<&AcknowledgedWrite> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
         let bookings = counted.iter().filter(|write| write.object == ObjectKind::Booking);
@@ -320,13 +320,13 @@ impl<'a> ActiveLoad<'a> {
             lag_max_ms,
             backlog_before: self.backlog_before,
             backlog_after,
-            failed: failed(&ledger),
+            failed: failed_write_count(&ledger),
             terms: (self.term, term),
         })
     }
 }
 
-fn failed(ledger: &WriteLedger) -> u64 {
+fn failed_write_count(ledger: &WriteLedger) -> u64 {
     ledger.failed + ledger.refused + ledger.undecided.len() as u64
 }
 

@@ -2,8 +2,8 @@
 //! list.
 //!
 //! ```text
-//! Task::ALL ─► Supervisor::supervise(task, make) fails ─► log, metric, warning ─► restarts after 1 s, 2 s … 1 min
-//!              Supervisor::once(task, future)    fails ─► log, metric, warning ─► the node stops, or runs without it
+//! Task::ALL ─► Supervisor::supervise(task, make)  fails ─► log, metric, warning ─► restarts after 1 s, 2 s … 1 min
+//!              Supervisor::run_once(task, future) fails ─► log, metric, warning ─► the node stops, or runs without it
 //! ```
 //! A task fails when it panics, or when it returns although it should keep running.
 
@@ -47,7 +47,7 @@ pub enum FailurePolicy {
     /// The node cannot work without the task. The process exits, and its service manager restarts it.
     StopNode,
     /// The task may end by itself. After a panic, the node continues without it.
-    FailureState,
+    RunWithout,
 }
 
 macro_rules! tasks {
@@ -116,7 +116,7 @@ tasks! {
     Claims = "claims", Restart, "reports this node's health to the other nodes";
     Survey = "survey", Restart, "examines this server's disks, key files and memory";
     Notices = "notices", Restart, "sends e-mail";
-    Unseal = "unseal", FailureState, "fetches the root key";
+    Unseal = "unseal", RunWithout, "fetches the root key";
     Keys = "keys", Restart, "takes the steps of a key rotation";
     Erasures = "erasures", Restart, "tracks waiting periods, and carries out erasures";
     Oversight = "oversight", Restart, "raises alerts on unusual use, and reminds of deadlines";
@@ -286,7 +286,7 @@ async fn supervise(
             run = switch.wrap(task, run);
         }
         let ended = panics::catch_panic(AssertUnwindSafe(run)).await;
-        if stopping.is_cancelled() || (ended.is_ok() && task.policy() == FailurePolicy::FailureState) {
+        if stopping.is_cancelled() || (ended.is_ok() && task.policy() == FailurePolicy::RunWithout) {
             return;
         }
         report.record_failure(task);
@@ -298,7 +298,7 @@ async fn supervise(
         let (name, description) = (task.name(), task.does());
         let next = match (task.policy(), &mut make) {
             (FailurePolicy::Restart, Some(make)) => make,
-            (FailurePolicy::FailureState, _) => {
+            (FailurePolicy::RunWithout, _) => {
                 error!(
                     task = name,
                     does = description,

@@ -1,5 +1,5 @@
 //! Opens a copy of the archive for `verify`, `restore`, `extract` and drills. Holds the flags that choose archives and a time,
-//! and the progress output. The module `lacks` reports what is missing from the opened copy.
+//! and the progress output. The module `losses` reports what is missing from the opened copy.
 
 use super::{erasures, timelines};
 use crate::common::console::Console;

@@ -14,14 +14,14 @@ use plantao_text::{Text, text};
 use std::io::Write as _;
 
 impl ChunkScan {
-    /// Calls `take` for each chunk of all images, documents and backups of computers.
+    /// Calls `visit` for each chunk of all images, documents and backups of computers.
     pub(crate) fn all(sources: &ArchiveSources, view: &dyn View, visit: ChunkVisitor<'_>) -> Result<Self> {
         let mut scan = Self::images(sources, view, |_| true, visit)?;
         restic::each_chunk(sources, view, visit, &mut scan)?;
         Ok(scan)
     }
 
-    /// Calls `take` for each chunk of the selected images only.
+    /// Calls `visit` for each chunk of the selected images only.
     pub(crate) fn images(
         sources: &ArchiveSources,
         view: &dyn View,
@@ -46,7 +46,7 @@ impl ChunkScan {
         Ok(scan)
     }
 
-    /// Calls `take` for the chunks of one file. Returns those that are missing and whose loss was not accepted earlier.
+    /// Calls `visit` for the chunks of one file. Returns those that are missing and whose loss was not accepted earlier.
     pub(super) fn scan_file(
         &mut self,
         view: &dyn View,

@@ -14,7 +14,7 @@ use plantao_node_rules::security::computers::{
 use plantao_node_rules::{ChunkId, View};
 use plantao_text::text;
 
-/// Calls `take` for each chunk of all computers' backup files, including files that restic has deleted but an operator can
+/// Calls `visit` for each chunk of all computers' backup files, including files that restic has deleted but an operator can
 /// restore. A missing chunk is a loss, unless its file had not reached two sites.
 pub(super) fn each_chunk(
     sources: &ArchiveSources,

@@ -1,4 +1,4 @@
-//! `plantaod drill-sandbox`, which a node starts for a drill (`drill::child`). It restores as `plantaod restore` does, starts a
+//! `plantaod drill-sandbox`, which a node starts for a drill (`backup::drill::sandbox`). It restores as `plantaod restore` does, starts a
 //! real node on the result, and reads from that node as a client.
 
 mod client;

@@ -134,7 +134,7 @@ impl EncryptedKeyStore {
         minicbor::decode(bytes.strip_prefix(MAGIC)?).ok()
     }
 
-    /// Decrypts the contents, or returns `None` if `opener` is wrong.
+    /// Decrypts the contents, or returns `None` if `unlock_secret` is wrong.
     pub(super) fn open(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<KeyStoreContents>> {
         let Some(key) = self.unwrap(unlock_secret)? else { return Ok(None) };
         let plain = Zeroizing::new(self.seal(key).decrypt(PLACE, &self.frame).context(DAMAGED)?);

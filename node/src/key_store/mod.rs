@@ -122,7 +122,7 @@ impl KeyStore {
         COPIES.iter().find_map(sound).context(format::DAMAGED)
     }
 
-    /// Unlocks the key store and puts its files into memory, unless they are there. Returns `None` if `opener` is wrong. Writes
+    /// Unlocks the key store and puts its files into memory, unless they are there. Returns `None` if `unlock_secret` is wrong. Writes
     /// nothing to the disk, which may be full.
     pub(super) fn unlock_with(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<UnlockedKeyStore<'_>>> {
         let guard = self.lock_directory()?;

@@ -1,4 +1,5 @@
-//! `plantaod quorum`, for a cluster whose majority is permanently lost. `show` reports what this survivor has. `recover` makes it
+//! `plantaod quorum`, for a cluster whose majority is permanently lost. `quorum show` reports what this survivor has.
+//! `quorum recover` makes it
 //! the only voter of a new incarnation (docs/decisions/replication.md). Both work on a stopped node's directory; a running node
 //! that an operator orders to continue alone stops first.
 
@@ -55,14 +56,14 @@ pub struct Quorum {
 #[derive(Debug, clap::Subcommand)]
 enum Action {
     #[command(after_help = super::common::examples::QUORUM_SHOW, about = "help-server-quorum-show")]
-    Show(Show),
+    Show(ShowArguments),
     #[command(after_help = super::common::examples::QUORUM_RECOVER, about = "help-server-quorum-recover")]
-    Recover(Recover),
+    Recover(RecoverArguments),
 }
 
 /// Arguments of `quorum show`, which changes nothing.
 #[derive(Debug, clap::Args)]
-struct Show {
+struct ShowArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, value_name = "FILE", help = "help-server-quorum-show-against")]
@@ -73,7 +74,7 @@ struct Show {
 
 /// Arguments of `quorum recover`.
 #[derive(Debug, clap::Args)]
-struct Recover {
+struct RecoverArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, value_name = "NODE", value_delimiter = ',', required = true, help = "help-server-quorum-recover-keep")]
@@ -110,7 +111,7 @@ pub fn run(arguments: &Quorum) -> anyhow::Result<ExitCode> {
     }
 }
 
-fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
+fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);
@@ -213,7 +214,7 @@ fn print(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<
     }
 }
 
-fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
+fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);

@@ -63,7 +63,7 @@ pub(crate) struct RestoreChoices<'a> {
 
 /// The changes made after the restored time that a restore must not undo.
 #[derive(Default)]
-pub(super) struct Later {
+pub(super) struct LaterChanges {
     revocations: Vec<(Actor, Command)>,
     /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
@@ -71,7 +71,7 @@ pub(super) struct Later {
     ended: Changes,
 }
 
-impl Later {
+impl LaterChanges {
     /// Compares `restored` with the newest rows of the archive. Entries alone would not do: some were refused, and a gap hides others.
     pub(super) fn find(
         sources: &ArchiveSources,
@@ -166,7 +166,7 @@ pub(super) fn begin_incarnation(
     identity: &NodeIdentity,
     state: &dyn StateStore,
     replayed: ReplayResult,
-    later: Later,
+    later: LaterChanges,
     choices: RestoreChoices<'_>,
     platform: &Platform,
 ) -> anyhow::Result<u64> {

@@ -22,7 +22,7 @@ use access::Person;
 use anyhow::{Context, bail};
 use directory::RestoringDirectory;
 pub(super) use images::chunk_copier;
-use incarnation::Later;
+use incarnation::LaterChanges;
 pub(super) use incarnation::{ImageTiming, MailChoice, RestoreChoices};
 use plantao_json::object;
 use plantao_net::identity::Identity;
@@ -195,7 +195,7 @@ pub(super) struct NewNode {
 }
 
 impl NewNode {
-    /// Restores the rows as of `at_ms`, or the newest ones, into the data directory of `config`. `bring_chunks` returns the lost
+    /// Restores the rows as of `at_ms`, or the newest ones, into the data directory of `config`. `copy_chunks` returns the lost
     /// chunks. They are marked as given up, because the restore finishes only if the operator accepts their loss.
     pub(super) fn from_archive(
         config: &Config,
@@ -243,8 +243,8 @@ impl NewNode {
         let replayed =
             replay(sources, at_ms, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
         let mut later = match at_ms {
-            Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
-            None => Later::default(),
+            Some(_) => LaterChanges::find(sources, &directory.scratch(), &state, &progress)?,
+            None => LaterChanges::default(),
         };
         let manager = choices.manager.map(|login| access::find_manager(sources, &state, login)).transpose()?;
         later.await_readmission(&state, manager)?;

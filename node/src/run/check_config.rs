@@ -37,11 +37,11 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
             return ExitCode::from(exit::USAGE);
         }
     };
-    let found = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves);
-    for warning in found.warnings {
+    let check = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves);
+    for warning in check.warnings {
         eprintln!("warning: {warning}");
     }
-    let faults: Vec<String> = config.doubts.iter().map(ToString::to_string).chain(found.faults).collect();
+    let faults: Vec<String> = config.doubts.iter().map(ToString::to_string).chain(check.faults).collect();
     if faults.is_empty() {
         println!("{}: in order", arguments.config.config.display());
         return ExitCode::SUCCESS;
@@ -68,26 +68,26 @@ struct AddressCheck {
 
 impl AddressCheck {
     fn run_checks(at: &str, listen: SocketAddr, resolves: impl Fn(&str) -> bool) -> Self {
-        let mut found = Self::default();
+        let mut check = Self::default();
         let port = at.rsplit_once(':').map_or("7402", |(_, port)| port);
         if address::is_loopback(at) && !listen.ip().is_loopback() {
-            found
+            check
                 .faults
                 .push(text!("server-node-peer-address-loopback-address", at = format!("{at:?}"), port).to_string());
         } else if address::is_example(at) {
-            found
+            check
                 .warnings
                 .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
         } else if !resolves(at) {
             let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
             // A container's name resolves only while the container runs.
-            let list = if address::is_bare_name(at) { &mut found.warnings } else { &mut found.faults };
+            let list = if address::is_bare_name(at) { &mut check.warnings } else { &mut check.faults };
             list.push(text);
         }
         if listen.port() == 0 {
-            found.warnings.push(text!("server-listen-peer", port, ip = listen.ip()).to_string());
+            check.warnings.push(text!("server-listen-peer", port, ip = listen.ip()).to_string());
         }
-        found
+        check
     }
 }
 
@@ -124,8 +124,8 @@ mod tests {
             ("127.0.0.1:7402", here, true, [0, 0]),
             ("10.0.0.2:7402", SocketAddr::from(([0, 0, 0, 0], 0)), true, [0, 1]),
         ] {
-            let found = AddressCheck::run_checks(at, listen, |_| is_found);
-            assert_eq!([found.faults.len(), found.warnings.len()], expected, "{at}: {found:?}");
+            let check = AddressCheck::run_checks(at, listen, |_| is_found);
+            assert_eq!([check.faults.len(), check.warnings.len()], expected, "{at}: {check:?}");
         }
         assert!(resolves("127.0.0.1:7402"));
     }

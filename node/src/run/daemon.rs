@@ -1,4 +1,8 @@
-//! `plantaod run`: runs a node until a signal or a fatal error.
+//! `plantaod run`: starts a node, and runs it until a signal, a fatal error, its removal, or an operator's order ends it.
+//!
+//! ```text
+//! load the configuration ─► wait for addresses and key files ─► App::start ─► print the ready line ─► wait for a reason to stop
+//! ```
 
 use super::{late_resources, restart};
 use crate::common::{ConfigArguments, ownership};
@@ -14,7 +18,7 @@ use plantao_node_ops::telemetry;
 use plantao_text::{Phrase, Text, error_chain_text, text};
 use std::io::Write;
 use std::time::Duration;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tracing::{error, info, warn};
 
 /// The timeout of a graceful stop, which matches systemd's.
@@ -31,7 +35,7 @@ pub struct Run {
     check: bool,
 }
 
-/// Runs the node. Prints one line on standard output once it listens.
+/// Runs the node. Prints the ready line on standard output once the node listens.
 ///
 /// # Errors
 /// The node does not start, or stops by itself.
@@ -39,51 +43,32 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     plantao_node_local::local_cluster::show_sockets_to_owner().context(Phrase("server-demo-relays-cannot-allowed"))?;
-    let file = arguments.config.config.clone();
-    let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
-    ownership::check(&config, &file)?;
-    let mark = config.node.data_dir.join(REMOVED);
-    if let Some(folder) = KeyFolder::of(&config.tls.key).filter(|_| mark.exists() && !arguments.check) {
-        // A removed node locks its key store, and the last run may have ended before it did. If it is locked already, the call
-        // fails harmlessly.
-        let _ = folder.call::<()>(&UnlockRequest::Close);
-    }
-    anyhow::ensure!(!mark.exists(), text!("server-node-removed-from-cluster", mark));
+    let config_file = &arguments.config.config;
+    let config = arguments.config.load().map_err(|error| ownership::explain(error, config_file))?;
+    ownership::check(&config, config_file)?;
+    refuse_removed_node(&config, arguments)?;
     if arguments.check {
         return check_start(&config, &Platform::default().clock);
     }
     telemetry::start_logs(&config.log.level, config.log.format)?;
-    for doubt in &config.doubts {
-        warn!(%doubt, "the configuration has a value that is refused to new nodes");
-    }
-    if let Some(limit_mebibytes) = plantao_node_base::memory::insufficient_limit_mebibytes() {
-        warn!(limit_mebibytes, "Linux may kill this node for lack of memory; give it at least 512 MiB");
-    }
+    log_start_warnings(&config);
     watchdog::start();
-    let ended = tokio::select! {
-        ended = Box::pin(run_node(config.clone(), &arguments.config)) => ended,
-        // The owning process is gone, so nobody waits for a graceful stop, and a node survives any sudden exit.
+    let result = tokio::select! {
+        result = Box::pin(run_node(config.clone(), &arguments.config)) => result,
+        // The demo or test that started this node is gone. Nobody waits for a graceful stop, and a node survives a sudden exit.
         () = plantao_node_local::local_cluster::wait_for_owner_exit() => std::process::exit(1),
     };
-    if let Err(error) = &ended {
-        let directories = [config.node.data_dir.clone(), config.chunk_dir()];
-        let fault = directories.iter().find_map(|directory| Some((directory.display(), disk_fault(directory)?)));
-        if let Some((directory, fault)) = &fault {
-            error!(%directory, what_now = fault.remedy(), "{fault}");
-        }
-        let why = fault.map_or_else(|| error_chain_text(error.as_ref()), |(_, fault)| Text::of(&fault));
-        Box::pin(report_failure(&config, &why)).await;
+    if let Err(error) = &result {
+        report_fatal_error(&config, error).await;
     }
-    ended
+    result
 }
 
 async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()> {
-    let mut terminate = signal(SignalKind::terminate()).context(Phrase("server-signals-cannot-awaited"))?;
-    let mut interrupt = signal(SignalKind::interrupt()).context(Phrase("server-signals-cannot-awaited"))?;
+    let mut signals = StopSignals::listen()?;
     let waited = tokio::select! {
         waited = late_resources::wait_for_resources(&config) => waited,
-        _ = terminate.recv() => return Ok(()),
-        _ = interrupt.recv() => return Ok(()),
+        _ = signals.recv() => return Ok(()),
     };
     if waited {
         // A file that appeared during the wait may belong to another user.
@@ -92,48 +77,41 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
     let platform = Platform::default();
     let mut app = tokio::select! {
         app = App::start(&config, &platform) => app?,
-        _ = terminate.recv() => return Ok(()),
-        _ = interrupt.recv() => return Ok(()),
+        _ = signals.recv() => return Ok(()),
     };
-    let (at, directory) = (app.addresses(), config.node.data_dir.clone());
-    recent_log::load(&directory);
-    // A closed pipe is no reason to stop a node.
-    let _ = writeln!(
-        std::io::stdout().lock(),
-        "ready node={} public={} admin={} peer={}",
-        app.node(),
-        at.public,
-        at.admin,
-        at.peer
-    );
-    let _ = std::io::stdout().lock().flush();
+    let data_dir = config.node.data_dir.clone();
+    recent_log::load(&data_dir);
+    print_ready_line(&app);
+
     // This is spawned as a task, because the enclosing future has its own thread, which should wake only when the node ends.
     let fatal = tokio::spawn(app.fatal());
     // This is not spawned, because a task would keep the state open during a quorum recovery.
     let removal = Box::pin(app.removal());
-    let restarting =
+    let restart_order =
         restart::wait_for_safe_restart_order(app.take_restart_orders(), app.start_check(), arguments, &config);
     tokio::select! {
-        _ = terminate.recv() => info!(signal = "TERM", "stopping"),
-        _ = interrupt.recv() => info!(signal = "INT", "stopping"),
+        name = signals.recv() => info!(signal = name, "stopping"),
+        // This branch never completes. It only has to run for as long as the node does.
         () = restart::follow_web_settings(arguments, app.web_settings()) => {}
         stopped = fatal => {
             let stopped = stopped.context(Phrase("server-node-supervisor-task-panicked"))?;
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");
-            recent_log::save(&directory);
+            recent_log::save(&data_dir);
             return Err(stopped.into());
         }
-        farewell = removal => {
+        shutdown = removal => {
             warn!(what_now = "keep its disk until `plantao compliance 321` finds no missing copy", "this node was removed from its cluster, and stops");
-            let is_marked = plantao_node_store::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
-            farewell.lock_and_confirm(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
+            let is_marked = plantao_node_store::storage::fs::write_durably(&data_dir.join(REMOVED), &[]).is_ok();
+            let stop = async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked };
+            shutdown.lock_and_confirm(stop).await;
             return Ok(());
         }
-        () = restarting => {
+        () = restart_order => {
             info!("restarting");
             // A timeout is harmless, because a node survives any sudden exit.
             let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
-            recent_log::save(&directory);
+            recent_log::save(&data_dir);
+            // `exec` returns only if it fails.
             return Err(program::exec_installed()).context(Phrase("server-process-could-not-restart-itself"));
         }
         order = app.wait_for_recovery_order() => {
@@ -152,4 +130,76 @@ async fn recover_quorum_and_restart(config: Config, order: RecoveryOrder) -> any
     let incarnation = recovering.await.context(Phrase("server-recovery-interrupted"))??;
     info!(incarnation, "the cluster continues with this node alone; the node restarts");
     Err(anyhow::Error::new(program::exec_installed()).context(Phrase("server-directory-recovered")))
+}
+
+/// Fails if the data directory has the marker of a node that was removed from its cluster.
+fn refuse_removed_node(config: &Config, arguments: &Run) -> anyhow::Result<()> {
+    let mark = config.node.data_dir.join(REMOVED);
+    if !mark.exists() {
+        return Ok(());
+    }
+    if !arguments.check
+        && let Some(folder) = KeyFolder::of(&config.tls.key)
+    {
+        // A removed node locks its key store, and the last run may have ended before it did. If the key store is locked already,
+        // the call fails harmlessly.
+        let _ = folder.call::<()>(&UnlockRequest::Close);
+    }
+    anyhow::bail!(text!("server-node-removed-from-cluster", mark))
+}
+
+fn log_start_warnings(config: &Config) {
+    for doubt in &config.doubts {
+        warn!(%doubt, "the configuration has a value that is refused to new nodes");
+    }
+    if let Some(limit_mebibytes) = plantao_node_base::memory::insufficient_limit_mebibytes() {
+        warn!(limit_mebibytes, "Linux may kill this node for lack of memory; give it at least 512 MiB");
+    }
+}
+
+fn print_ready_line(app: &App) {
+    let node = app.node();
+    let addresses = app.addresses();
+    let mut out = std::io::stdout().lock();
+    // A closed pipe is no reason to stop a node.
+    let _ = writeln!(
+        out,
+        "ready node={node} public={} admin={} peer={}",
+        addresses.public, addresses.admin, addresses.peer
+    );
+    let _ = out.flush();
+}
+
+/// Tells the other nodes why this node cannot run. If a disk is full or read-only, the report names that fault instead of `error`.
+async fn report_fatal_error(config: &Config, error: &anyhow::Error) {
+    let directories = [config.node.data_dir.clone(), config.chunk_dir()];
+    let reason = match directories.iter().find_map(|directory| Some((directory.display(), disk_fault(directory)?))) {
+        Some((directory, fault)) => {
+            error!(%directory, what_now = fault.remedy(), "{fault}");
+            Text::of(&fault)
+        }
+        None => error_chain_text(error.as_ref()),
+    };
+    Box::pin(report_failure(config, &reason)).await;
+}
+
+/// The two signals that stop a node gracefully.
+struct StopSignals {
+    terminate: Signal,
+    interrupt: Signal,
+}
+
+impl StopSignals {
+    fn listen() -> anyhow::Result<Self> {
+        let listen = |kind: SignalKind| signal(kind).context(Phrase("server-signals-cannot-awaited"));
+        Ok(Self { terminate: listen(SignalKind::terminate())?, interrupt: listen(SignalKind::interrupt())? })
+    }
+
+    /// Returns the name of the next signal that arrives. Cancel safe.
+    async fn recv(&mut self) -> &'static str {
+        tokio::select! {
+            _ = self.terminate.recv() => "TERM",
+            _ = self.interrupt.recv() => "INT",
+        }
+    }
 }

@@ -2,9 +2,9 @@
 //! certificate on a drive that is mounted late. The node waits by itself, because nobody is there at four in the morning.
 //!
 //! ```text
-//! listen.*  the address is of no interface here ─┐
-//! tls.*     the file is not there                ├─► said once, on stderr and in the log ─► looked at each second ─► start
-//! slots.*   the file is not there                ┘                                        a signal ends it
+//! listen.*  no interface has the address ─┐
+//! tls.*     the file does not exist       ├─► log it once ─► check every second ─► start the node
+//! slots.*   the file does not exist       ┘
 //! ```
 //! A problem that waiting cannot fix is an error at once: a port that another program holds, or a file that others can read. No
 //! listener is open during the wait, so `plantaod probe` reports that no node runs.
@@ -25,9 +25,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-/// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The other nodes forget the reason of the wait when they restart.
+/// The node repeats its report of the missing resource, because the other nodes forget the report when they restart.
 const REPORT_EVERY: Duration = Duration::from_secs(30);
 
 /// A resource that the node needs and that is not available yet.
@@ -109,7 +108,8 @@ pub(super) async fn wait_for_resources(config: &Config) -> bool {
             }
             return !logged.is_empty();
         }
-        if let Some(first) = late.first().filter(|_| reported_at.is_none_or(|at| at.elapsed() >= REPORT_EVERY)) {
+        let is_report_due = reported_at.is_none_or(|at| at.elapsed() >= REPORT_EVERY);
+        if is_report_due && let Some(first) = late.first() {
             Box::pin(report_failure(config, &Text::of(first))).await;
             reported_at = Some(Instant::now());
         }

@@ -1,5 +1,5 @@
 //! Checks that a running node would start again: regularly, and before it obeys an order to restart. If the node did not come back,
-//! somebody would have to travel to it.
+//! somebody would have to travel to it. The check, or *rehearsal*, runs the installed program with `--check`.
 
 use crate::common::ConfigArguments;
 use plantao_net::system::process::program;
@@ -29,20 +29,22 @@ pub(super) async fn wait_for_safe_restart_order(
         };
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
-        let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
-        let answer = program::check_start(&BTreeMap::new()).await.and_then(ports);
+        let check_next_ports =
+            |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
+        let answer = program::check_start(&BTreeMap::new()).await.and_then(check_next_ports);
         if let Some(why) = start_check.note(&answer) {
             warn!(why, "this node would not start again");
         }
         // Do not restart if the operator has disconnected, because nobody would watch the node come back.
-        if order.is_some_and(|order| order.send(answer.clone()).is_ok()) && answer.is_ok() {
+        let is_operator_waiting = order.is_some_and(|order| order.send(answer.clone()).is_ok());
+        if is_operator_waiting && answer.is_ok() {
             return;
         }
     }
     std::future::pending().await
 }
 
-/// Keeps `settings` equal to the variables in `web.env`, which is closed to the web app itself. Never returns.
+/// Keeps `settings` equal to the variables in `web.env`, which the web app itself may not read. Never returns.
 pub(super) async fn follow_web_settings(
     arguments: &ConfigArguments,
     settings: watch::Sender<BTreeMap<String, String>>,

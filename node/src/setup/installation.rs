@@ -238,7 +238,7 @@ impl Installation<'_> {
             && (volume.kind == VolumeKind::System || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
 
-    /// Decides whether to lock this server. `paper` is the file with the recovery key, which decrypts the server's archive.
+    /// Decides whether to lock this server. `recovery_key` is the file with the recovery key, which decrypts the server's archive.
     pub(super) fn decide_lock(&mut self, role: ServerRole, recovery_key: Option<&Path>) -> anyhow::Result<()> {
         let InstallationArguments { locking, keys, .. } = self.arguments;
         ensure!(role == ServerRole::Unit || !locking.lock, locking::OFF_SITE);
@@ -506,7 +506,7 @@ impl Installation<'_> {
         if self.is_trial() {
             values.push(("chunks.simulated_media", true.into()));
         }
-        for (key, value) in self.settings()? {
+        for (key, value) in self.parse_set_flags()? {
             values.retain(|(other, _)| *other != key);
             values.push((key, value));
         }
@@ -514,7 +514,7 @@ impl Installation<'_> {
     }
 
     /// Parses the values of `--set`. Of two values for one key, the later one counts.
-    pub(super) fn settings(&self) -> anyhow::Result<Vec<(&str, toml::Value)>> {
+    pub(super) fn parse_set_flags(&self) -> anyhow::Result<Vec<(&str, toml::Value)>> {
         let mut values: Vec<(&str, toml::Value)> = Vec::new();
         for setting in self.settings {
             let (key, value) = setting.split_once('=').context(Phrase("server-set-takes-key-value"))?;

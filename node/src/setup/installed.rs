@@ -87,12 +87,12 @@ impl Installation<'_> {
         let (arguments, node) = (self.arguments, &config.node);
         let table: toml::Table = fs::read_to_string(file)?.parse()?;
         let mut found = Vec::new();
-        for (key, value) in self.settings()? {
+        for (key, value) in self.parse_set_flags()? {
             let (section, setting) = key.split_once('.').unwrap_or(("node", key));
             let stored = table.get(section).and_then(|section| section.get(setting));
             found.extend(difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
         }
-        let is_set = |key: &str| self.settings().is_ok_and(|all| all.iter().any(|(set, _)| *set == key));
+        let is_set = |key: &str| self.parse_set_flags().is_ok_and(|all| all.iter().any(|(set, _)| *set == key));
         let address = arguments.host.first().map(|host| Ports { host: host.to_string(), first: arguments.port }.peer());
         let keys = config.slots.storage.file().and_then(|key| key.parent()).unwrap_or(Path::new(""));
         let asked_keys = arguments.keys.as_ref().map(|_| self.keys.display());

@@ -1,4 +1,4 @@
-//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, `install` does the steps around it.
+//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, the other modules of `setup` do the steps around it.
 
 use super::join_steps::{failure_reason, make_directory};
 use super::{InstallOutcome, InstallationArguments, RequestArguments};
@@ -75,7 +75,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         return match (invitation, &arguments.answer) {
             (Some(invitation), _) => setup::join(&invitation, installation, recovery_key, console).await,
             (None, Some(answer)) => setup::answer(answer, installation, recovery_key).await,
-            (None, None) => setup::request(&arguments.requesting, installation).await,
+            (None, None) => setup::write_join_request(&arguments.requesting, installation).await,
         };
     };
     let config = arguments.config.load()?;

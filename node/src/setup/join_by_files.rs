@@ -43,7 +43,10 @@ pub(crate) struct RequestArguments {
     off_site: bool,
 }
 
-pub(crate) async fn request(arguments: &RequestArguments, mut installation: Installation<'_>) -> anyhow::Result<()> {
+pub(crate) async fn write_join_request(
+    arguments: &RequestArguments,
+    mut installation: Installation<'_>,
+) -> anyhow::Result<()> {
     let RequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
         unreachable!("--request requires --name and --ca");
     };

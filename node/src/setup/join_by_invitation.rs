@@ -1,4 +1,4 @@
-//! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
+//! `plantaod join INVITATION`: installs an additional server. node/ops/src/members/join/invitations.rs shows the messages.
 
 use super::installation::{Installation, ServerRole};
 use super::installed::RequestedSettings;
@@ -38,7 +38,7 @@ pub(crate) async fn join(
     join_through(&mut None, invitation, installation, recovery_file, console).await
 }
 
-/// Joins the cluster. A server that replaces a lost relay reaches the inviting node through the temporary relay `stand_in`, which
+/// Joins the cluster. A server that replaces a lost relay reaches the inviting node through `temporary_relay`, which
 /// stops when the node needs the port.
 pub(super) async fn join_through(
     temporary_relay: &mut Option<TemporaryRelay>,

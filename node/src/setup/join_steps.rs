@@ -1,7 +1,7 @@
 //! The new server's steps of a join, whether an invitation or two files carry the messages.
 //!
 //! ```text
-//! make_request ─► the operator's CLI ─► take_answer ─► start
+//! make the request ─► the operator's CLI ─► install the answer ─► start the node
 //! ```
 
 use super::installation::{Installation, NOT_FINISHED, ServerRole, UnfinishedCommand};
@@ -81,7 +81,7 @@ pub(super) async fn start(installation: &Installation<'_>, config: &Config, join
     joined.root_slot_result.context(Phrase("server-recovery-key-did-not-open"))
 }
 
-/// Finishes a join whose configuration is in place. `stand_in` is a temporary relay that holds the node's port.
+/// Finishes a join whose configuration is in place. A `temporary_relay` holds the node's port.
 pub(super) async fn resume(
     installation: &mut Installation<'_>,
     wanted: Option<&Slug>,

@@ -29,7 +29,7 @@ pub(super) use defaults::removable_medium;
 pub(super) use first_server::{Setup, setup};
 pub(super) use installation::InstallationArguments;
 pub(super) use installed::{InstallOutcome, report};
-pub(super) use join_by_files::{RequestArguments, answer, request};
+pub(super) use join_by_files::{RequestArguments, answer, write_join_request};
 pub(super) use join_by_invitation::join;
 pub(super) use service::{ServiceUser, local_address};
 pub(super) use temporary_relay::{Relay, relay};

@@ -79,7 +79,7 @@ impl ServiceUser {
             StartingProgram::Process { process, log }
         };
         let listens = started.wait_for(config.listen.admin).await;
-        listens.with_context(|| text!("server-node-installed-but-not-start", log = started.log()))?;
+        listens.with_context(|| text!("server-node-installed-but-not-start", log = started.log_location()))?;
         if is_under_systemd(file) {
             console.print_line(text!("install-service-enabled"));
         }
@@ -166,7 +166,7 @@ impl StartingProgram {
     }
 
     /// Tells the operator where to read the program's log.
-    pub(super) fn log(&self) -> String {
+    pub(super) fn log_location(&self) -> String {
         match self {
             Self::Unit { name, .. } => format!("journalctl -u {name}"),
             Self::Process { log, .. } => log.display().to_string(),

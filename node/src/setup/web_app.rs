@@ -82,7 +82,7 @@ impl WebApp<'_> {
             StartingProgram::Process { process, log }
         };
         let listens = started.wait_for(https).await;
-        listens.with_context(|| text!("server-node-running-but-web-app", log = started.log()))?;
+        listens.with_context(|| text!("server-node-running-but-web-app", log = started.log_location()))?;
 
         let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
         let at = |first| Ports { host: host.to_owned(), first }.public();

@@ -36,7 +36,7 @@ impl SeededRng {
         all.get(usize::try_from(at).unwrap_or(0))
     }
 
-    /// Returns true with a probability of `percent` in 100.
+    /// Returns true with the given probability in percent.
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

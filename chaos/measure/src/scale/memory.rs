@@ -48,7 +48,7 @@ pub(super) async fn measure(workspace: &Workspace, records: u32, limit_bytes: u6
 /// Limits the memory of the node at position `at`, from its next start on.
 fn confine(cluster: &mut LocalCluster, at: usize, limit_bytes: u64) -> anyhow::Result<Cgroup> {
     let group = Cgroup::for_memory(cluster.nodes()[at].name())?;
-    group.limit(limit_bytes)?;
+    group.set_limit(limit_bytes)?;
     cluster.set_wrapper(at, group.launcher())?;
     Ok(group)
 }

@@ -41,7 +41,7 @@ impl AcknowledgedReport {
     }
 }
 
-/// Looks for each acknowledged write through `cluster`. To check one node, pass [`Cluster::only`] of that node.
+/// Looks for each acknowledged write through `client`. To check one node, pass [`Cluster::only`] of that node.
 pub async fn check_acknowledged(
     client: &Cluster,
     stage: &LoadFixture,

@@ -174,7 +174,7 @@ impl Drop for Load {
 }
 
 impl Load {
-    /// Registers the load's own data, and starts sending writes round-robin through the endpoints of `cluster`.
+    /// Registers the load's own data, and starts sending writes round-robin through the endpoints of `client`.
     pub async fn start(client: &Cluster, options: &LoadOptions) -> Result<Self, Error> {
         let stage = Box::pin(LoadFixture::prepare(client, options.work)).await.map_err(Error::Call)?;
         let shared = Arc::new(Shared::default());

@@ -1,4 +1,4 @@
-//! Makes nodes members as an operator does: a CA and identities, `init` for the first node, and tokens and `join` for the others.
+//! Makes nodes members as an operator does: a CA and identities, `init` for the first node, and tokens and `plantaod join` for the others.
 
 use super::layout::{self, Endpoints, NodeFiles, NodeSpec};
 use super::node::Node;
@@ -50,7 +50,7 @@ impl LocalCluster {
         self.prepare(spec, endpoints)
     }
 
-    /// Makes a prepared node a member, as an operator does: the first with `init`, any other with a token and `join`. Afterwards
+    /// Makes a prepared node a member, as an operator does: the first with `init`, any other with a token and `plantaod join`. Afterwards
     /// the node has its certificate, but is not started.
     pub async fn admit(&mut self, at: usize) -> Result<(), Error> {
         if at == 0 {
@@ -98,10 +98,10 @@ impl LocalCluster {
         Ok(admin.create_join_token(request).await.map_err(Error::Call)?.token)
     }
 
-    /// Spends a token for a prepared node and issues its certificate. Returns the output of `join`.
+    /// Spends a token for a prepared node and issues its certificate. Returns the output of `plantaod join`.
     ///
     /// # Errors
-    /// [`Error::Ended`] if the cluster refuses. The node stays prepared.
+    /// [`Error::Exited`] if the cluster refuses. The node stays prepared.
     pub async fn join(&mut self, at: usize, token: &str) -> Result<Vec<String>, Error> {
         let name: Slug = self.node_mut(at)?.spec.name.parse().map_err(|_| Error::NoSuchNode)?;
         // Reuse the certificate from an earlier attempt.

@@ -254,7 +254,7 @@ impl LocalCluster {
     /// Waits until a node that was just spawned is ready, and returns the time since its start.
     ///
     /// # Errors
-    /// [`Error::Ended`] or [`Error::TimedOut`]. The node is not running afterwards.
+    /// [`Error::Exited`] or [`Error::TimedOut`]. The node is not running afterwards.
     pub async fn ready(&mut self, at: usize) -> Result<Duration, Error> {
         let last_crash = self.last_crash.clone();
         let node = self.node_mut(at)?;
@@ -281,7 +281,7 @@ impl LocalCluster {
     /// Sends SIGTERM to a node, and waits until it exits.
     ///
     /// # Errors
-    /// [`Error::Ended`] if its exit code is not 0; [`Error::TimedOut`] if it did not exit and was killed.
+    /// [`Error::Exited`] if its exit code is not 0; [`Error::TimedOut`] if it did not exit and was killed.
     pub async fn stop(&mut self, at: usize) -> Result<(), Error> {
         match self.node_mut(at)?.running.take() {
             Some(running) => running.stop().await,

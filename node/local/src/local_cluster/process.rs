@@ -163,7 +163,7 @@ impl NodeProcess {
         matches!(self.child.try_wait(), Ok(None))
     }
 
-    /// Waits for the ready line, and returns the time since the start. Calls `on_fall` if the process later exits by itself.
+    /// Waits for the ready line, and returns the time since the start. Calls `on_crash` if the process later exits by itself.
     pub(super) async fn ready(&mut self, on_crash: impl FnOnce() + Send + 'static) -> Result<Duration, Error> {
         let Some(mut lines) = self.lines.take() else { return Ok(Duration::ZERO) };
         let left = NODE_TIME_MAX.saturating_sub(self.started.elapsed());

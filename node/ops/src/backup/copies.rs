@@ -14,7 +14,7 @@ const DISK_AGE_MS_MAX: i64 = 31 * DAY_MS;
 const BUCKET_AGE_MS_MAX: i64 = 46 * HOUR_MS;
 /// A disk may stay plugged in overnight, but no longer.
 const PLUGGED_MS_MAX: i64 = 20 * HOUR_MS;
-/// Every fourth weekly backup restores on trial, also if it comes a day early.
+/// A trial restore is due with every fourth weekly backup, even if that backup comes a day early.
 const TRIAL_EVERY_MS: i64 = 27 * DAY_MS;
 /// The trial of a bucket needs the recovery key, which the clinic fetches once a year.
 const BUCKET_TRIAL_AGE_MS_MAX: i64 = 366 * DAY_MS;

@@ -1,9 +1,9 @@
 //! The background work that carries out an erasure (docs/decisions/security.md). The rules are in `rules::security::privacy`.
 //!
 //! ```text
-//! steward   the leader counts the wait, erases and sweeps; each unit reports its empty outbox
-//! purger    each node removes the destroyed keys from its files
-//! places    how far each node and copy is, and the signed report
+//! completion    the leader counts the wait, erases and sweeps; each unit reports its empty outbox
+//! purger        each node removes the destroyed keys from its files
+//! key_holders   which nodes and copies may still have the keys, and the signed report
 //! ```
 
 mod completion;

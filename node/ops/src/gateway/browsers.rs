@@ -34,6 +34,13 @@ pub(crate) enum Admission {
     Unknown,
 }
 
+/// Whether the log has a browser's use of the gateway in its unit's current outage.
+enum BrowserUse {
+    NoOutage,
+    Logged,
+    Unlogged(NoteGatewayUse),
+}
+
 /// The outages during which browsers have asked this node for admission, keyed by the browsers' home node.
 #[derive(Default)]
 pub(super) struct UnitOutages(BTreeMap<NodeId, UnitOutage>);
@@ -123,20 +130,25 @@ impl Gateway {
             }
             outage.is_address_lost
         });
-        // Returns `None` if there is no outage, and `Some(None)` if this use is already in the log.
-        let note = || {
+        let use_state = || {
             let mut observations = self.observations();
-            let outage = observations.outages.current(browser.node, is_down)?;
-            let is_noted = outage.logged_at.get(&(id, person)).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY);
-            Some((!is_noted).then_some(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person }))
+            let Some(outage) = observations.outages.current(browser.node, is_down) else { return BrowserUse::NoOutage };
+            if outage.logged_at.get(&(id, person)).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY) {
+                return BrowserUse::Logged;
+            }
+            BrowserUse::Unlogged(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person })
         };
-        let Some(needed) = note() else { return Ok(Admission::NotNeeded) };
-        if needed.is_some() {
-            let _turn = self.0.admission_lock.lock().await;
-            if let Some(note) = note().flatten() {
-                self.propose_as_node(Command::NoteGatewayUse(note)).await?;
-                if let Some(outage) = self.observations().outages.current(browser.node, is_down) {
-                    outage.logged_at.insert((id, person), Instant::now());
+        match use_state() {
+            BrowserUse::NoOutage => return Ok(Admission::NotNeeded),
+            BrowserUse::Logged => {}
+            BrowserUse::Unlogged(_) => {
+                let _turn = self.0.admission_lock.lock().await;
+                // Another admission may have logged a use while this one waited for the lock.
+                if let BrowserUse::Unlogged(note) = use_state() {
+                    self.propose_as_node(Command::NoteGatewayUse(note)).await?;
+                    if let Some(outage) = self.observations().outages.current(browser.node, is_down) {
+                        outage.logged_at.insert((id, person), Instant::now());
+                    }
                 }
             }
         }

@@ -3,12 +3,12 @@
 //!
 //! ```text
 //!            off-site node                        serving unit
-//! browser ─► gate, port 443 ══ tunnel, unopened ═► `own_page` ─► its web app ─► `browsers` decides who comes in
-//! program ─► gate, port 7404 ═════════════════════► its public port
+//! browser ─► port 443 ═══ tunnel, still encrypted ═► `own_web_app` ─► its web app ─► `browsers` decides who comes in
+//! program ─► port 7404 ═════════════════════════════► its public port
 //!            ▲ `offers`: each unit's link report says what it can do
 //! ```
-//! `opening` carries out an operator's request, with `acme` and `caa`. Afterwards `renewal` renews the certificate, `upkeep`
-//! probes the gateway, and `readiness` reports whether each unit could fail over.
+//! `opening` carries out an operator's request, with `acme` and `caa`. Afterwards `renewal` renews the certificate, `probes`
+//! tests the gateway, and `readiness` reports whether each unit could fail over.
 
 mod acme;
 pub(crate) mod admin_service;

@@ -33,7 +33,7 @@ const DAY_MS: i64 = 86_400_000;
 const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
 /// A failed proof expires sooner, because an operator who has fixed the cause checks again at once.
 const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
-/// A reader who comes every few seconds gets a proof that is up to this many times as old.
+/// A reader that polls every few seconds, such as Prometheus, accepts a proof of this many times the usual age limit.
 const OLD_PROOF_FACTOR: u32 = 20;
 const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
 const PROOF: proof::ProofOptions =

@@ -219,7 +219,7 @@ impl RotationFollower {
         })
     }
 
-    /// Proposes `command`, and returns once this node has applied it. A rejection means that another unit took the step first.
+    /// Proposes the command, and returns once this node has applied it. A rejection means that another unit took the step first.
     async fn submit(&self, command: Command) -> anyhow::Result<()> {
         self.requests.wait_until_applied(propose_as_node(&self.requests, &self.identity, command).await?).await?;
         Ok(())

@@ -1,5 +1,8 @@
 //! Records each change of leader in the log. The new leader proposes the entry after the first entry of its term is
 //! committed, so no request waits for it.
+//!
+//! A `Tenure` is a term in which this node leads, together with how that term began. Among the recorded causes, `Silence` is
+//! an automatic failover, and `Failover` is an election that an operator has forced.
 
 use plantao_net::identity::Identity;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};
@@ -45,8 +48,12 @@ pub async fn record_leader_changes(
 ) {
     while let Some(tenure) = tenures.next().await {
         let mut change = leadership(NodeId(requests.consensus().node()), &tenure);
-        if let Some((actor, reason)) = forced.take().filter(|_| !tenure.handed_over) {
-            (change.kind, change.cause) = (LeaderChangeKind::Forced, LeaderChangeCause::Failover);
+        // The operator's request is used up even if this term began with a handover, so that no later term is attributed to it.
+        if let Some((actor, reason)) = forced.take()
+            && !tenure.handed_over
+        {
+            change.kind = LeaderChangeKind::Forced;
+            change.cause = LeaderChangeCause::Failover;
             audit_forced_election(&requests, actor, &change, reason).await;
         }
         info!(
@@ -62,6 +69,9 @@ pub async fn record_leader_changes(
 }
 
 /// Records who forced the election in the audit trail. This comes afterwards, because nothing can be written without a leader.
+///
+/// The entry is a `BeginHandover` of the previous term. The rules copy the operator and the reason into the history only from a
+/// handover whose term is below that of the new leader.
 async fn audit_forced_election(requests: &Requests, actor: Actor, change: &LeaderChangeReport, reason: String) {
     let command = Command::BeginHandover(BeginHandover {
         to: change.to,

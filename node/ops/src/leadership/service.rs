@@ -1,4 +1,4 @@
-//! The admin service for leadership: its history, its policy and forced elections. `lead` decides what is allowed.
+//! The admin service for leadership: its history, its policy and forced elections. The other modules of `leadership` decide what is allowed.
 
 use super::convert;
 use crate::health::claims::Claims;

@@ -53,18 +53,18 @@ impl LockStateFile {
         Self { state: saved.clone().into(), disk: Arc::new(SavedFile { path, seal, saved }.into()) }
     }
 
-    /// Accesses the book in memory, without waiting for the disk. A change is written by the next [`Self::save`].
+    /// Accesses the lock state in memory, without waiting for the disk. A change is written by the next [`Self::save`].
     pub(super) fn with_state<T>(&self, access: impl FnOnce(&mut LockState) -> T) -> T {
         access(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Applies `change`, and returns once it is synced to disk. If the write fails, the change still holds in memory.
+    /// Applies the change, and returns once it is synced to disk. If the write fails, the change still holds in memory.
     pub(super) async fn change<T>(&self, change: impl FnOnce(&mut LockState) -> T) -> anyhow::Result<T> {
         let result = self.with_state(change);
         self.save().await.map(|()| result)
     }
 
-    /// Writes the book to disk. Cancel safe: a started write holds the disk lock until it ends.
+    /// Writes the lock state to disk. Cancel safe: a started write holds the disk lock until it ends.
     pub(super) async fn save(&self) -> anyhow::Result<()> {
         let mut disk = Arc::clone(&self.disk).lock_owned().await;
         let state = self.with_state(|state| state.clone());

@@ -52,7 +52,7 @@ pub struct MembershipOrder {
     pub urgency: RemovalUrgency,
 }
 
-/// The expected effect of an [`MembershipOrder`].
+/// The expected effect of a [`MembershipOrder`].
 pub struct ChangeForecast {
     /// The layout version before the change.
     pub version: u32,

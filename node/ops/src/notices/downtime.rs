@@ -45,7 +45,7 @@ impl Downtime {
         self.spans.is_empty()
     }
 
-    /// How long ago the trouble began, once its total time reaches `patience`.
+    /// How long ago the trouble began, once its total time reaches `threshold`.
     pub(super) fn alarm_due(&self, threshold: Duration, now: Instant) -> Option<Duration> {
         let first = self.spans.first().filter(|_| self.is_down && self.lengths().sum::<Duration>() >= threshold)?;
         Some(now - first.start)

@@ -249,7 +249,7 @@ impl Notices {
         self.queue(last, row, notice).await
     }
 
-    /// Leaders in other time zones start the same month some hours apart.
+    /// Whether the next monthly report is due. The check allows for leaders in other time zones, whose month starts hours apart.
     fn is_report_due(&self, last: &NoticeIncident) -> bool {
         last.since <= time_before(self.month_start(self.now()), Duration::from_secs(86_400))
     }

@@ -128,7 +128,7 @@ impl Notices {
         }
     }
 
-    /// The monitor raises its own alarm when the calls stop.
+    /// Calls the external monitor regularly. The monitor raises its own alarm when the calls stop.
     pub(super) async fn call_monitor(&self) {
         let (mut called, mut due, mut failures) = (None, Instant::now(), 0);
         loop {

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 /// A file counts only once it is whole, so it gets the time that a link of half a megabit needs.
 const FILE_BYTES_PER_SECOND: u64 = 64 << 10;
 
-/// What waits in an outbox.
+/// The provisional changes that wait in an outbox.
 #[derive(Clone, Copy, Default)]
 pub(super) struct OutboxBacklog {
     pub(super) requests: u32,

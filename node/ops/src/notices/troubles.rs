@@ -159,7 +159,8 @@ impl<'a> TroubleScan<'a> {
         }
     }
 
-    /// A replacement has the name of the lost server, so the end of its wait would read as the return of that one.
+    /// Whether `node` has joined recently and has never run. It gets no e-mail, because a replacement has the lost server's name, and
+    /// its first start would read as that server's return.
     fn awaits_first_start(&self, node: u64) -> Result<bool, Error> {
         let requests = &self.notices.requests;
         let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);

@@ -331,7 +331,7 @@ impl Finding {
         self.kind.values.iter().fold(template.to_owned(), fill).replace("{node}", &self.node.to_string())
     }
 
-    /// Tells two full disks apart, but not the same forgotten disk on two days.
+    /// Returns a checksum of the finding without its counts, so it differs for two disks, but not for one disk on two days.
     fn checksum(&self) -> u32 {
         let without_counts = |value: String| match value.contains(' ') {
             true => value.split(' ').filter(|word| word.parse::<u64>().is_err()).collect(),

@@ -91,7 +91,7 @@ impl Outages {
         tokio::join!(self.measure(measured), report);
     }
 
-    /// On high-latency links every read takes some round trips.
+    /// Returns the longest wait for a read that is not an outage. On high-latency links every read takes some round trips.
     fn pause_max(&self) -> Duration {
         OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
     }
@@ -183,7 +183,7 @@ impl Outages {
 struct BackgroundWriter(Option<TaskHandle<()>>);
 
 impl BackgroundWriter {
-    /// Runs `change` in the background, or skips it if an earlier change has not finished.
+    /// Runs the write in the background, or skips it if an earlier change has not finished.
     async fn change(&mut self, change: impl FnOnce() + Send + 'static) {
         if self.is_idle().await {
             self.0 = Some(blocking(change));

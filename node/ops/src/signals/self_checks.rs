@@ -54,7 +54,7 @@ pub(crate) struct Signs {
 }
 
 impl Signs {
-    /// `None` if the node is silent. Two nodes of which one votes exchange their reports every second.
+    /// Returns the signs that `node` last reported, or `None` if it is silent. Two nodes of which one votes exchange their reports every second.
     pub(crate) fn reported_by(
         consensus: &Consensus,
         status: &RaftStatus,

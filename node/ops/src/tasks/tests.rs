@@ -8,7 +8,7 @@ fn supervisor() -> (Supervisor, TaskReport, CancellationToken) {
     (Supervisor::new(report.clone(), stopping.clone()), report, stopping)
 }
 
-/// Returns a start counter and a task factory. Each run lasts for `lives`, and then returns or panics.
+/// Returns a start counter and a task factory. Each run lasts for `runs_for`, and then returns or panics.
 fn counted(runs_for: Duration, panics: bool) -> (Arc<AtomicU64>, impl FnMut() -> BoxFuture<'static, ()> + Send) {
     let made = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&made);
@@ -61,7 +61,7 @@ async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
 
 #[tokio::test(start_paused = true)]
 async fn failure_of_an_essential_task_stops_the_node() {
-    // `Members` should restart, but a task that was started with `once` cannot.
+    // `Members` should restart, but a task that was started with `run_once` cannot.
     for task in [Task::PublicPort, Task::Members] {
         let (mut tasks, report, _stopping) = supervisor();
         tasks.run_once(task, async {});

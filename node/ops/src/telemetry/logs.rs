@@ -9,7 +9,7 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 
 /// Quiets noisy libraries. The info lines of openraft and h2 matter only when debugging those crates. openraft warns of every
-/// failed call to a peer, but `health::events` already reports silent peers. Its `management` module logs an error when a leader
+/// failed call to a peer, but `health::diagnosis::events` already reports silent peers. Its `management` module logs an error when a leader
 /// loses office during a membership change, but the caller gets that error and retries.
 const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=error,\
     openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\

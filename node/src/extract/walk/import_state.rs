@@ -111,7 +111,7 @@ impl Extractor<'_> {
         Ok(earlier.map_or_else(|| Ok(own.to_vec()), |origin| self.plain.imported_digests(subject, origin))?)
     }
 
-    /// Returns the patient ids that `label` can map to in this cluster.
+    /// Returns the patient ids that a label can map to in this cluster.
     fn ids_of(&self, label: &str) -> Result<[PatientId; 2]> {
         let public = *id_for_label(LabelKind::Patient, label).as_bytes();
         Ok([self.plain.secret_id(label)?, public].map(PatientId::from_bytes))

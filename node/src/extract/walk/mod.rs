@@ -277,7 +277,7 @@ impl<'a> Extractor<'a> {
             let (person, stored) = self.person(patient, version)?;
             let change =
                 VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
-            self.version(
+            self.write_listed_version(
                 &DocumentVersion { version, ..document },
                 &change,
                 convert::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
@@ -358,7 +358,7 @@ impl<'a> Extractor<'a> {
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
             let change =
                 VersionChange { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
-            self.version(
+            self.write_listed_version(
                 &DocumentVersion { version, ..document },
                 &change,
                 resource(self, &then)?.to_string().as_bytes(),
@@ -442,7 +442,7 @@ impl<'a> Extractor<'a> {
             let (bytes, stored) = open(&self.plain, version)?;
             let change =
                 VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
-            self.version(&DocumentVersion { version, ..document }, &change, &bytes)?;
+            self.write_listed_version(&DocumentVersion { version, ..document }, &change, &bytes)?;
         }
         Ok(())
     }
@@ -457,7 +457,12 @@ impl<'a> Extractor<'a> {
         Ok(self.out.line("index.ndjson", line)?)
     }
 
-    fn version(&mut self, document: &DocumentVersion<'_>, change: &VersionChange<'_>, bytes: &[u8]) -> Result<()> {
+    fn write_listed_version(
+        &mut self,
+        document: &DocumentVersion<'_>,
+        change: &VersionChange<'_>,
+        bytes: &[u8],
+    ) -> Result<()> {
         let mut line =
             self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
         line.extend(object! {

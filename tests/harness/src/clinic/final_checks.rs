@@ -33,7 +33,7 @@ impl FinalChecks {
         ledger: WriteLedger,
     ) -> anyhow::Result<Self> {
         Ok(Self {
-            acknowledged: acknowledged(cluster, client, stage, &ledger).await?,
+            acknowledged: check_writes_on_each_node(cluster, client, stage, &ledger).await?,
             undecided: ledger.undecided.len() as u64,
             failed: ledger.failed,
             first_failure: ledger.first_failure,
@@ -70,7 +70,7 @@ impl FinalChecks {
 }
 
 /// Looks for every acknowledged write on each node that has the root key.
-pub async fn acknowledged(
+pub async fn check_writes_on_each_node(
     cluster: &LocalCluster,
     client: &Cluster,
     stage: &LoadFixture,

@@ -180,7 +180,7 @@ impl Archiver {
         status
     }
 
-    /// Opens the archive's directory as a `ArchiveLocation`.
+    /// Opens the archive's directory as an `ArchiveLocation`.
     pub(crate) fn place(&self) -> Result<ArchiveLocation, plantao_net::archive::Error> {
         ArchiveLocation::private(&self.0.target.directory)
     }
@@ -188,11 +188,11 @@ impl Archiver {
     /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series_folder(&self) -> String {
         let rotations = rows::cluster_signing_keys(&*self.0.input.state).unwrap_or_default();
-        ArchiveGrant::series_of(self.0.identity.node.0, &self.signer(&rotations).public())
+        ArchiveGrant::series_of(self.0.identity.node.0, &self.signer_after(&rotations).public())
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
-    fn signer(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
+    fn signer_after(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
         let first = &self.0.target.signer;
         rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
     }
@@ -207,7 +207,7 @@ impl Archiver {
         self.run_now(wait_max).await && self.0.status.borrow().key_changes >= key_changes
     }
 
-    /// Archives every entry that the cluster has committed. Returns whether that succeeded within `patience`.
+    /// Archives every entry that the cluster has committed. Returns whether that succeeded within `wait_max`.
     pub async fn flush(&self, wait_max: Duration) -> bool {
         let asked_ms = self.0.requests.consensus().cluster_time().millis();
         if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.0.requests.catch_up_committed()).await {
@@ -216,7 +216,7 @@ impl Archiver {
         self.run_now(wait_max).await
     }
 
-    /// Archives every entry that this node has applied. Returns whether that succeeded within `patience`.
+    /// Archives every entry that this node has applied. Returns whether that succeeded within `wait_max`.
     pub async fn run_now(&self, wait_max: Duration) -> bool {
         let (asked, mut status) = (Instant::now(), self.0.status.subscribe());
         self.0.wake.notify_one();
@@ -323,7 +323,7 @@ impl Archiver {
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::input)? else {
             return Ok(None);
         };
-        let (place, target) = (self.place()?, SeriesTarget { signer: self.signer(&rotations), ..target.clone() });
+        let (place, target) = (self.place()?, SeriesTarget { signer: self.signer_after(&rotations), ..target.clone() });
         let (survey, key) = (Survey::of(&place).await?, target.signer.public());
         // After a power cut the rows may be behind the archive until the node has applied its log again.
         if survey.catalogs.iter().any(|catalog| catalog.head.former_keys.len() > rotations.len()) {

@@ -28,7 +28,7 @@ impl ErasureLists {
         self.doubted.extend(by_key(keys));
     }
 
-    /// Adds an erasure list from a file, and returns whether `network_key` has signed it.
+    /// Adds an erasure list from a file, and returns whether `cluster_key` has signed it.
     ///
     /// # Errors
     /// The file is not an erasure list of this cluster.

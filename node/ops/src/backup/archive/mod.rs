@@ -1,5 +1,5 @@
 //! The archive holds snapshots and every log entry of the last 30 days, so that a restore can rebuild any second of
-//! them. `plantao_client::archive` defines the names, lists and heads of the files. This module defines their content
+//! them. `plantao_net::archive` defines the names, lists and heads of the files. This module defines their content
 //! (docs/decisions/storage.md).
 //!
 //! ```text

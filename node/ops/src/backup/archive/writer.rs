@@ -47,12 +47,18 @@ pub(super) struct ArchiveWriter {
     policy: RetentionPolicy,
     /// The list of revoked certificates that this process archived last.
     revoked: Vec<u8>,
-    /// When a snapshot may be tried again, and whether the last one lacked space.
-    backoff: Option<(Instant, bool)>,
+    backoff: Option<SnapshotBackoff>,
     /// All key files on the disk are at least as new as this value of [`purge::PurgeRow::key_changes`].
     pub(super) key_changes: u64,
     /// Whether the current run has written a key set.
     has_replaced_keys: bool,
+}
+
+/// The pause after a failed snapshot.
+#[derive(Clone, Copy)]
+struct SnapshotBackoff {
+    retry_at: Instant,
+    lacked_space: bool,
 }
 
 impl ArchiveWriter {
@@ -183,8 +189,8 @@ impl ArchiveWriter {
 
     async fn write_snapshot(&mut self) -> Result<(), ArchiveWriteError> {
         let began = Instant::now();
-        if let Some((_, lacked_space)) = self.backoff.filter(|(until, _)| began < *until) {
-            return Err(if lacked_space {
+        if let Some(backoff) = self.backoff.filter(|backoff| began < backoff.retry_at) {
+            return Err(if backoff.lacked_space {
                 ArchiveWriteError::NoSpace
             } else {
                 ArchiveWriteError::input("the last snapshot failed")
@@ -199,8 +205,10 @@ impl ArchiveWriter {
         match &written {
             Ok(()) => self.series.add(parts),
             Err(error) => {
-                self.backoff =
-                    Some((began + began.elapsed() * SNAPSHOT_BACKOFF, matches!(error, ArchiveWriteError::NoSpace)));
+                self.backoff = Some(SnapshotBackoff {
+                    retry_at: began + began.elapsed() * SNAPSHOT_BACKOFF,
+                    lacked_space: matches!(error, ArchiveWriteError::NoSpace),
+                });
                 self.series.discard(parts).await?;
             }
         }

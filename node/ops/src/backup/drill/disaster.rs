@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Long enough for the archiver to finish writing a snapshot.
+/// The timeout of a flush is long enough for the archiver to finish writing a snapshot.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(600);
 
 /// The backup from which the scenario `ransomware` restores.

@@ -108,7 +108,7 @@ impl Drills {
         self.begin(actor, scenario, copy.map(BackupSource::Place)).await
     }
 
-    /// Begins the trial restore of a backup whose files arrive through `handover`.
+    /// Begins the trial restore of a backup whose files arrive through the stream.
     ///
     /// # Errors
     /// This node has no root key, or the rules reject the drill.

@@ -1,8 +1,8 @@
 //! Runs the sandbox in a child process, so that its memory use or its crash cannot harm this node.
 //!
 //! ```text
-//! stdin:  root key[36] | Order as a line of JSON | stays open; the child ends with it
-//! stdout: Findings or a Failure, as JSON
+//! stdin:  root key[36] | SandboxRequest as a line of JSON | stays open; the child ends with it
+//! stdout: a RestoredSummary or a SandboxFailure, as JSON
 //! ```
 
 use super::DrillError;

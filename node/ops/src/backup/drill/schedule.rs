@@ -8,7 +8,7 @@ use plantao_node_rules::ops::backup::{DrillRow, DrillScenario, DrillVerdict};
 pub const DRILLS_READ_MAX: usize = 200;
 /// Half a day short of 30, so that the quiet hour of the 30th night is not missed by minutes.
 const INTERVAL_MS: i64 = 30 * DAY_MS - DAY_MS / 2;
-/// Leaves a few nights for a node that was switched off.
+/// A monthly drill is overdue after this time, which leaves a few nights for a node that was switched off.
 const OVERDUE_MS: i64 = 35 * DAY_MS;
 /// A drill that failed or stopped is tried again the next night.
 const RETRY_MS: i64 = DAY_MS / 2;

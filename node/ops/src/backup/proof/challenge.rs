@@ -33,7 +33,7 @@ pub(super) struct ChallengeResult {
 
 type Answers = BTreeMap<ChunkId, BTreeMap<NodeId, PossessionAnswer>>;
 
-/// Challenges each node for its chunks. The callback `told` receives the number of answers so far.
+/// Challenges each node for its chunks. `on_progress` receives the number of answers so far.
 pub(super) async fn challenge(
     copy_source: &Arc<dyn CopySource>,
     nonce: [u8; 32],

@@ -166,7 +166,7 @@ async fn list_copies(prover: &Prover, of: CopiesQuery) -> Result<CopiesPage, Pro
     let looked = plantao_node_base::work::blocking(look).await.map_err(|_| ProveError::Interrupted)?;
     let (applied_index, facts, (wanted, next)) = looked?;
     // The state evidence is needed for the state's own copies, and also for the disks that nodes declare.
-    let states = prover.evidence.compare(&members).await;
+    let states = prover.evidence.compare_states(&members).await;
     if of == CopiesQuery::State {
         return Ok(CopiesPage { applied_index, objects: vec![state_copies(&facts, &states)], next: None });
     }

@@ -50,7 +50,7 @@ pub(super) struct ExpectedCopies {
 }
 
 impl ExpectedCopies {
-    /// Computes the expectation from the rows. The callback `told` receives the number of chunks scanned so far.
+    /// Computes the expectation from the rows. `on_progress` receives the number of chunks scanned so far.
     pub(super) fn read(
         view: &dyn View,
         seed: [u8; 32],

@@ -142,7 +142,7 @@ impl Prover {
         self
     }
 
-    /// Checks all copies and builds the report. `seed` must be fresh randomness. The callback `told` receives the progress.
+    /// Checks all copies and builds the report. `seed` must be fresh randomness. `on_progress` receives the progress.
     ///
     /// # Errors
     /// See [`ProveError`]. A node that does not answer is a finding, not an error.
@@ -154,7 +154,7 @@ impl Prover {
         on_progress: impl Fn(ProofProgress) + Clone + Send + Sync + 'static,
     ) -> Result<ProofReport, ProveError> {
         let members = self.evidence.members();
-        let states = self.evidence.compare(&(&members - &self.image_prover.absent)).await;
+        let states = self.evidence.compare_states(&(&members - &self.image_prover.absent)).await;
         self.image_prover.prove_images(options, seed, (members, states), linearizable, on_progress).await
     }
 }

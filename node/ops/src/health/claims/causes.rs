@@ -93,7 +93,7 @@ kinds! {
         claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::LISTED,
     };
 
-    // Claim: the unit's staff reach their web app. `pages` has the causes that only the unit itself knows.
+    // Claim: the unit's staff reach their web app. `signals::web_apps` has the causes that only the unit itself knows.
     NO_PAGE(): Limit => {};
     PAGE_UNCHECKED(): Limit => {};
     PAGE_FAULT(): Fault(Today) => {

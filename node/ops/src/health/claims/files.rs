@@ -65,7 +65,8 @@ impl Claims {
         })
     }
 
-    /// A node that is switched off still has its copies. A node whose image directory fails may not.
+    /// Returns the image directories whose copies count. A node that is switched off still has its copies.
+    /// A node whose image directory fails may not.
     fn holders(&self) -> Result<ChunkHolders, ViewFault> {
         let status = self.consensus().status();
         let fails = |node: u64| self.signs(&status, node).is_some_and(|signs| signs.has(Sign::RefusesImages));
@@ -73,6 +74,7 @@ impl Claims {
     }
 }
 
+/// Counts the files that are at fewer than two sites, except computer backups and given-up files.
 /// The backups of other computers have a claim of their own, and an operator has accepted the loss of a given-up file.
 fn at_risk(view: &dyn View, holders: &ChunkHolders) -> Result<usize, ViewFault> {
     let (mut count, mut after) = (0, None);

@@ -270,7 +270,8 @@ impl Claims {
         Ok(status.members.iter().map(|member| (member, of(member))).collect())
     }
 
-    /// A mail server may accept every check, and refuse every message. A message from a time without a majority is only late.
+    /// Whether a notice has waited too long. A mail server may accept every check, and refuse every message.
+    /// A message from a time without a majority is only late.
     fn has_stuck_mail(&self) -> Result<bool, Error> {
         let (condition, due) = (
             self.0.parts.outages.condition(),

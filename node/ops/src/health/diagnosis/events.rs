@@ -77,7 +77,7 @@ impl EventRing {
         self.0.last.send_replace(sequence);
     }
 
-    /// Returns up to `limit` events with a sequence number above `after`, oldest first.
+    /// Returns up to `limit` events that follow the given sequence number, oldest first.
     pub(super) fn after(&self, after: u64, limit: usize) -> Vec<StoredEvent> {
         let events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
         let from = events.partition_point(|stored| stored.sequence <= after);

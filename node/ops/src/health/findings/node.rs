@@ -78,7 +78,7 @@ kinds! {
     OUTBOX_UNREAD(): Fault(Today) => {
         code: code::OUTBOX_UNREAD, check: "D27 unreadable", mail: Sent, task: tasks::OUTBOX,
     };
-    // Work stops only if the node has lost its majority too, which `cluster::stoppage` judges.
+    // Work stops only if the node has lost its majority too, which `cluster::check_stoppage` judges.
     OUTBOX_CLOSED(): Fault(Today) => {
         code: code::OUTBOX_CLOSED, check: "D27 stopped", claim: Some(Saves), mail: NotSent, task: tasks::OUTBOX_CLOSED,
     };

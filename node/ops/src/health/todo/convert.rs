@@ -99,7 +99,7 @@ impl TodoEntry {
         is_deadline || self.kind.name == CERTIFICATES_EXPIRED.name || self.kind.check.starts_with("D07")
     }
 
-    /// A known risk waits for the monthly report.
+    /// Whether the daily reminder names this item. A known risk waits for the monthly report instead.
     pub(crate) fn needs_reminder(&self) -> bool {
         self.kind.mail == MailRule::Reminded
             && self.is_open()

@@ -187,7 +187,7 @@ fn add_backups(found: &mut Vec<Finding>, copies: &[Backup], restored_at: Option<
     }
 }
 
-/// A drill that has failed is a fault.
+/// Returns the task to run a drill, if one is due. A failed drill is not a task, because it is reported as a fault.
 fn drill(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding>, ViewFault> {
     let kind = match (facts.drill, last_rotation(view)?) {
         (None, _) => NO_DRILL,
@@ -203,7 +203,7 @@ fn last_rotation(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
 }
 
-/// A unit that has left takes the root key with it, until a rotation or the end of its disk.
+/// Adds a task for each removed unit, whose disk holds the root key until the keys are rotated or the disk is destroyed.
 fn add_removed_units(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let since = exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN);
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
@@ -292,7 +292,8 @@ fn add_former_recovery_keys(found: &mut Vec<Finding>, view: &dyn View, copies: &
     Ok(())
 }
 
-/// A place that is clean of the latest erasure is clean of all.
+/// Adds the tasks for the nodes and backup copies that may still hold erased keys. Only the latest erasure is examined, because a
+/// location without its keys has no keys of earlier erasures either.
 fn add_erasures(
     found: &mut Vec<Finding>,
     view: &dyn View,

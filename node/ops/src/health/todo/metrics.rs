@@ -67,7 +67,7 @@ impl Todo {
     }
 }
 
-/// Renders only the metrics that `record` sets.
+/// Renders only the metrics that the given function sets.
 fn render(record: impl FnOnce() -> Result<(), Error>) -> Option<String> {
     let recorder = PrometheusBuilder::new().build_recorder();
     metrics::with_local_recorder(&recorder, || {

@@ -91,7 +91,7 @@ impl Todo {
         self.await_election().await;
         let members_findings = self.collector.query_all(reader == TodoReader::Prometheus).await;
         let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
-        let outcome = self.proof(reader, &members_findings, is_complete).await;
+        let outcome = self.copy_proof_for(reader, &members_findings, is_complete).await;
         let (has_proof_ended, proof) = (outcome.is_some(), outcome.flatten());
         let lang = match reader {
             TodoReader::Operator(lang) => lang,
@@ -113,7 +113,7 @@ impl Todo {
     }
 
     /// Returns the outcome of a proof of 3-2-1 that is fresh enough for `reader`, or `None` if that reader cannot wait for one.
-    async fn proof(
+    async fn copy_proof_for(
         &self,
         reader: TodoReader,
         members_findings: &[MemberFindings],

@@ -93,7 +93,7 @@ fn unreachable_response(reason: impl Into<String>) -> CallBackResponse {
     CallBackResponse { reason: reason.into(), ..CallBackResponse::default() }
 }
 
-/// Returns why this member must not call `place` for a node that called from `caller`, or `None` if it may.
+/// Returns why this member must not call `ip` for a node that called from `caller`, or `None` if it may.
 fn unreachable_reason(ip: IpAddr, caller: IpAddr) -> Option<&'static str> {
     let (ip, caller) = (ip.to_canonical(), caller.to_canonical());
     if ip.is_loopback() && !caller.is_loopback() {
@@ -117,7 +117,7 @@ async fn read_nonce(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackRe
     Ok(heard)
 }
 
-/// Calls `address` for a new node that asked from `caller`, and reports whether `word` was read there.
+/// Calls `address` for a new node that asked from `caller`, and reports whether `nonce` was read there.
 pub(super) async fn call_new_node(address: &str, nonce: &[u8], caller: IpAddr) -> CallBackResponse {
     match timeout(CALL_TIME_MAX, read_nonce(address, caller)).await {
         Ok(Ok(heard)) if heard == nonce => CallBackResponse { reached: true, ..CallBackResponse::default() },

@@ -143,7 +143,7 @@ pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault
     rows::recovery_slot(view)
 }
 
-/// Builds the response of the cluster `us` to a new node, from the rows of all nodes.
+/// Builds the cluster's response to a new node, from the rows of all nodes.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn join_response(
     local_identity: &NodeIdentity,

@@ -74,7 +74,7 @@ impl Invitations {
         self.tls.identity()
     }
 
-    pub(super) fn invite(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
+    pub(super) fn open_or_poll(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
         let key = Fingerprint::from_bytes(&invite.key).ok_or_else(|| Status::invalid_argument("key: 32 bytes"))?;
         if !invite.call_address.is_empty() {
             address::check(&invite.call_address)

@@ -213,7 +213,7 @@ impl rpc::peer::JoinService for JoinServer {
 impl rpc::admin::InvitationService for JoinServer {
     async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
-        self.invitations.invite(request.into_inner()).map(Response::new)
+        self.invitations.open_or_poll(request.into_inner()).map(Response::new)
     }
 
     async fn accept_applicant(

@@ -1,4 +1,4 @@
-//! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
+//! The admin service for quorum recovery. `recovery` decides whether this node may continue alone.
 
 use crate::members::quorum::recovery::{
     QuorumRecoverer, RecoveryPreview, RecoveryRefusal, RecoveryRequest, VoterProgress,

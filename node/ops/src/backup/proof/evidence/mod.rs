@@ -92,6 +92,7 @@ pub(super) struct StateComparison {
     pub(super) agree: BTreeSet<NodeId>,
 }
 
+/// The content digest, the chain digest and the row count of one node.
 type Digests = ([u8; 32], [u8; 32], u64);
 
 /// The digests that each node reported, by log index.
@@ -107,7 +108,7 @@ impl DigestsByIndex {
     }
 
     /// Whether two nodes reported the same digests; `None` if they never reported the same log index.
-    fn compare(&self, a: NodeId, b: NodeId) -> Option<bool> {
+    fn nodes_agree(&self, a: NodeId, b: NodeId) -> Option<bool> {
         let common = self.0.values().filter_map(|of| Some(of.get(&a)? == of.get(&b)?));
         // A difference at any common index counts as disagreement.
         common.reduce(|all, one| all && one)
@@ -136,7 +137,7 @@ impl EvidencePeers {
     }
 
     /// Polls these nodes until each one that answers has reported a log index that this node also reported, or the time is up.
-    pub(super) async fn compare(&self, nodes: &BTreeSet<NodeId>) -> StateComparison {
+    pub(super) async fn compare_states(&self, nodes: &BTreeSet<NodeId>) -> StateComparison {
         let us = NodeId(self.us.node);
         let deadline = Instant::now() + COMPARE_TIME_MAX;
         let (mut digests, mut states) = (DigestsByIndex::default(), StateComparison::default());
@@ -149,10 +150,10 @@ impl EvidencePeers {
                     states.last.insert(node, evidence);
                 }
             }
-            let open = states.last.keys().any(|node| digests.compare(us, *node).is_none());
+            let open = states.last.keys().any(|node| digests.nodes_agree(us, *node).is_none());
             if !open || Instant::now() >= deadline {
                 states.agree =
-                    states.last.keys().copied().filter(|node| digests.compare(us, *node) == Some(true)).collect();
+                    states.last.keys().copied().filter(|node| digests.nodes_agree(us, *node) == Some(true)).collect();
                 return states;
             }
             sleep(PAUSE).await;
@@ -180,10 +181,10 @@ mod tests {
         let mut digests = DigestsByIndex::default();
         digests.record(a, &evidence(7, 1));
         digests.record(b, &evidence(8, 1));
-        assert_eq!(digests.compare(a, b), None);
+        assert_eq!(digests.nodes_agree(a, b), None);
         digests.record(a, &evidence(8, 1));
-        assert_eq!(digests.compare(a, b), Some(true));
+        assert_eq!(digests.nodes_agree(a, b), Some(true));
         digests.record(b, &evidence(7, 2));
-        assert_eq!(digests.compare(a, b), Some(false), "they differed once");
+        assert_eq!(digests.nodes_agree(a, b), Some(false), "they differed once");
     }
 }
