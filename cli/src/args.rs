@@ -160,6 +160,7 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Updates the context's addresses and the state of backup disks where the command depends on them, then runs the command.
     pub(crate) async fn run(self, session: &Session) -> Result<Exit, Failure> {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::session::context::follow_members(&session.global).await;

@@ -1,6 +1,6 @@
 //! The reasons why a command fails, with one variant for each thing that the caller can do about it.
 //!
-//! [`crate::told`] builds a failure's message from its code, and [`crate::exit`] gives the exit code.
+//! [`crate::output::failure_message`] builds a failure's message from its code, and [`crate::exit`] gives the exit code.
 
 use crate::exit::Exit;
 use plantao_client::error::{Error, ErrorStatus, Refusal};

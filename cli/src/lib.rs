@@ -49,30 +49,34 @@ pub fn main() -> ExitCode {
     if !plantao_messages_help::wants_json(&arguments) {
         lang.set_process_language();
     }
-    let parse = |arguments: &[OsString]| {
+    match parse_command_line(&arguments, lang) {
+        Ok(cli) => run(cli, lang).into(),
+        Err(error) => report_parse_result(&error, lang, &arguments).into(),
+    }
+}
+
+fn parse_command_line(arguments: &[OsString], lang: Lang) -> Result<Cli, clap::Error> {
+    // `plantao import list` imports the folder `list` if that folder exists.
+    for (rewritten, path) in import::interpretations_with_folder_as_path(arguments) {
+        if let Ok(cli) = parse_with_clap(&rewritten, lang)
+            && matches!(&cli.command, Command::Import(args) if args.imports_only(&path))
+        {
+            return Ok(cli);
+        }
+    }
+    // `plantao help status` means `plantao status --help`.
+    parse_with_clap(arguments, lang).or_else(|error| match plantao_messages_help::as_help_flag(arguments, &error) {
+        Some(rewritten) => parse_with_clap(&rewritten, lang),
+        None => Err(error),
+    })
+}
+
+fn parse_with_clap(arguments: &[OsString], lang: Lang) -> Result<Cli, clap::Error> {
+    <Cli as clap::Parser>::try_parse_from(arguments).or_else(|_| {
         // Only a help page or an error needs the command tree with its help texts.
-        let parse_with_help = |_| {
-            help::help_tree(Cli::command(), lang)
-                .try_get_matches_from(arguments)
-                .and_then(|found| Cli::from_arg_matches(&found))
-        };
-        <Cli as clap::Parser>::try_parse_from(arguments).or_else(parse_with_help)
-    };
-    let folder_import = import::interpretations_with_folder_as_path(&arguments).find_map(|(arguments, path)| {
-        parse(&arguments).ok().filter(|cli| matches!(&cli.command, Command::Import(args) if args.imports_only(&path)))
-    });
-    let parsed =
-        folder_import.map_or_else(|| parse(&arguments), Ok).or_else(|error| match plantao_messages_help::as_help_flag(
-            &arguments, &error,
-        ) {
-            Some(arguments) => parse(&arguments),
-            None => Err(error),
-        });
-    let cli = match parsed {
-        Ok(cli) => cli,
-        Err(error) => return report_parse_result(&error, lang, &arguments).into(),
-    };
-    run(cli, lang).into()
+        let matches = help::help_tree(Cli::command(), lang).try_get_matches_from(arguments)?;
+        Cli::from_arg_matches(&matches)
+    })
 }
 
 /// Prints help or the version on standard output. Any other parse error is a usage error.
@@ -103,6 +107,7 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
     }
 }
 
+/// Runs the command until it ends or the user presses Ctrl-C, and prints its failure, if any.
 fn run(cli: Cli, lang: Lang) -> Exit {
     let out =
         Output { format: cli.global.output, lang, style: Style::detect(cli.global.color), quiet: cli.global.quiet };

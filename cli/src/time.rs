@@ -123,7 +123,7 @@ impl Zone {
     }
 
     /// Parses `2026-11-24` or `24/11/2026` into that whole day in this zone, `[from, to)`.
-    pub(crate) fn day(&self, text: &str) -> Result<(i64, i64), Failure> {
+    pub(crate) fn parse_day_range(&self, text: &str) -> Result<(i64, i64), Failure> {
         let bad = || Failure::BadTime { text: text.to_owned() };
         let date = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok());
         // `22/12/26` would be in the year 26.
@@ -134,7 +134,7 @@ impl Zone {
         Ok((start(date)?, start(date.checked_add(1.day()).map_err(|_| bad())?)?))
     }
 
-    /// The day that contains `ms`, as [`Zone::day`] takes it.
+    /// The day that contains `ms`, as [`Zone::parse_day_range`] takes it.
     pub(crate) fn day_of(&self, ms: i64) -> String {
         self.format_with(ms, "%Y-%m-%d")
     }
@@ -223,13 +223,13 @@ mod tests {
     #[test]
     fn day_length_follows_the_time_zone() {
         let zone = Zone::from_name(ZONE_DEFAULT).unwrap();
-        let (from, to) = zone.day("2026-11-24").unwrap();
+        let (from, to) = zone.parse_day_range("2026-11-24").unwrap();
         assert_eq!(to - from, 24 * 3_600_000);
         assert_eq!(zone.day_of(from), "2026-11-24");
-        assert_eq!(zone.day("24/11/2026").unwrap(), (from, to));
-        let (from, to) = zone.day("2018-11-04").unwrap();
+        assert_eq!(zone.parse_day_range("24/11/2026").unwrap(), (from, to));
+        let (from, to) = zone.parse_day_range("2018-11-04").unwrap();
         assert_eq!(to - from, 23 * 3_600_000);
-        assert!(zone.day("2026-13-01").is_err() && zone.day("24/11/26").is_err());
+        assert!(zone.parse_day_range("2026-13-01").is_err() && zone.parse_day_range("24/11/26").is_err());
     }
 
     #[test]

@@ -115,6 +115,7 @@ pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
     }
 }
 
+/// Opens both listeners, and serves them until SIGTERM. While the server is locked, they serve the lock screen.
 async fn serve(options: server::options::Options) -> anyhow::Result<()> {
     if options.check {
         return cluster::restart::check_start(&options);
@@ -129,36 +130,44 @@ async fn serve(options: server::options::Options) -> anyhow::Result<()> {
         cluster::saved_time::load_while_locked(&options);
     }
     let certificate = server::listener::Certificate::open(&options)?;
-    let (plain, secure) = (server::listener::bind(options.http).await?, server::listener::bind(options.https).await?);
+    let (http_listener, https_listener) =
+        (server::listener::bind(options.http).await?, server::listener::bind(options.https).await?);
     log(format_args!("ready http={} https={}", options.http, options.https));
     let (root_pem, mut terminate) = (certificate.root_pem(), signal(SignalKind::terminate())?);
-    let [plain_routes, secure_routes] =
-        [Scheme::Http, Scheme::Https].map(|scheme| lock.router(scheme, root_pem.clone()));
-    let working = async {
-        let (monitor, cluster_view) = match started {
-            Some(started) => started,
-            None => {
-                lock.wait_for_key().await;
-                cluster::monitor::Monitor::start(&options).await?
-            }
-        };
-        let app = App::new(Arc::clone(&options), cluster_view, root_pem);
-        tokio::select! {
-            biased;
-            () = run_tasks(&app, monitor, &lock) => {}
-            () = cluster::restart::report_until_restart(&app) => log(format_args!("restarting")),
-        }
-        recent_log::save(&options.dir);
-        Err(program::exec_installed().into())
-    };
+    let [http_router, https_router] = [Scheme::Http, Scheme::Https].map(|scheme| lock.router(scheme, root_pem.clone()));
     tokio::select! {
         // Polling in order makes an unlocked server install its routes before it accepts the first connection.
         biased;
         _ = terminate.recv() => Ok(()),
-        ended = working => ended,
-        () = server::listener::serve(&plain, None, &options.networks, plain_routes) => Ok(()),
-        () = server::listener::serve(&secure, Some(certificate), &options.networks, secure_routes) => Ok(()),
+        result = run_app(started, &options, &lock, root_pem) => result,
+        () = server::listener::serve(&http_listener, None, &options.networks, http_router) => Ok(()),
+        () = server::listener::serve(&https_listener, Some(certificate), &options.networks, https_router) => Ok(()),
     }
+}
+
+/// Runs the web app until an operator orders a restart, then replaces this process with the installed program.
+/// `started` is `None` on a locked server, where the monitor can start only after the key has appeared.
+async fn run_app(
+    started: Option<(cluster::monitor::Monitor, watch::Receiver<cluster::view::ClusterView>)>,
+    options: &Arc<server::options::Options>,
+    lock: &Arc<lock::ServerLock>,
+    root_pem: Option<String>,
+) -> anyhow::Result<()> {
+    let (monitor, cluster_view) = match started {
+        Some(started) => started,
+        None => {
+            lock.wait_for_key().await;
+            cluster::monitor::Monitor::start(options).await?
+        }
+    };
+    let app = App::new(Arc::clone(options), cluster_view, root_pem);
+    tokio::select! {
+        biased;
+        () = run_tasks(&app, monitor, lock) => {}
+        () = cluster::restart::report_until_restart(&app) => log(format_args!("restarting")),
+    }
+    recent_log::save(&options.dir);
+    Err(program::exec_installed().into())
 }
 
 /// Runs all tasks that need the web app's private key. Never returns.
@@ -171,10 +180,10 @@ async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::Monitor, lock: &Ar
         }
     }
     let imports = DiscardImportsOnDrop(&app.imports);
-    let plain = routes::http(app, lock);
-    let secure = routes::https(app, lock);
+    let http_router = routes::http(app, lock);
+    let https_router = routes::https(app, lock);
     tokio::join!(
-        lock.install_routers(app.cluster_view.clone(), plain, secure),
+        lock.install_routers(app.cluster_view.clone(), http_router, https_router),
         cluster::other_web_app::follow(monitor.cluster_view(), &app.options),
         monitor.run(),
         imports.0.sweep(),

@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
-/// Proofs of copies.
+/// The commands that prove that enough copies of the data exist.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
     #[command(name = "321", about = "help-compliance-three-two-one")]

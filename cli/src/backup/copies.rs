@@ -14,7 +14,7 @@ use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{ListCopiesRequest, ListCopiesResponse, ObjectCopies, Verdict};
 use plantao_text::Phrase;
 
-/// Objects that one command lists at most.
+/// The most objects that one command lists.
 const OBJECTS_MAX: usize = 10_000;
 const PAGE: u32 = 100;
 
@@ -29,7 +29,7 @@ pub(crate) struct CopiesArgs {
     module: Option<CopiesModule>,
 }
 
-/// What is copied as one.
+/// The kind of data whose copies are listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum CopiesModule {
     /// Images, one by one

@@ -19,7 +19,7 @@ pub(super) enum LocationIdentity {
     Duplicate,
 }
 
-/// `target` describes `place`.
+/// Decides whether a location is a new copy, a known copy or a clone. `target` is the description of `place`.
 pub(super) async fn identify_location(
     place: &ArchiveLocation,
     target: &ArchiveCopy,

@@ -31,7 +31,7 @@ use plantao_net::archive::{ArchiveCopy, ArchiveLocation, Recheck};
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
 use plantao_text::Phrase;
 
-/// Archives.
+/// The commands about the nodes' archives and their backup copies.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     #[command(about = "help-archive-status")]

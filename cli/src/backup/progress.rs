@@ -6,7 +6,7 @@ use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
 use tokio::sync::watch;
 
-/// Dropping the gauge clears its progress bar from the terminal.
+/// Dropping the display clears its progress bar from the terminal.
 pub(super) struct ProgressDisplay<'a> {
     bar: ProgressBar,
     web_app_progress: Option<&'a watch::Sender<BackupProgress>>,

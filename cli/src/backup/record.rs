@@ -22,13 +22,13 @@ pub(super) fn infer_kind(copy: &mut ArchiveCopy) {
     }
 }
 
-/// Records that `held` is up to date.
+/// Records that the copy is up to date.
 pub(super) async fn record_backup(node: &AdminNode, held: &ArchiveCopy) -> Result<(), Failure> {
     let request = v1::NoteCopyRequest { copy: Some(held.clone()), forget: false };
     node.note_copy(request).await.map(drop).map_err(Failure::from_admin_error)
 }
 
-/// Returns `held` with the cluster's assessment of it, such as whether it is offline.
+/// Returns the copy with the cluster's assessment of it, such as whether it is offline.
 pub(super) async fn with_cluster_assessment(node: &AdminNode, held: ArchiveCopy) -> ArchiveCopy {
     let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap_or_default().copies;
     copies.into_iter().find(|copy| copy.id == held.id).unwrap_or(held)

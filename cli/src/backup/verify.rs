@@ -37,7 +37,7 @@ pub(crate) struct VerifyArgs {
     history: Option<String>,
 }
 
-/// How far a check went.
+/// How thoroughly a backup copy was checked.
 pub(super) enum CheckDepth {
     /// Only file names and lengths were checked.
     Names,
@@ -49,7 +49,7 @@ pub(super) enum CheckDepth {
     ReplayFailed(Exit),
 }
 
-/// The result of a check.
+/// The result of verifying a backup copy.
 pub(super) struct CopyCheck<'a> {
     pub(super) place: String,
     pub(super) found: &'a Verification,

@@ -35,7 +35,7 @@ pub(crate) fn managed_context(session: &Session) -> Option<Context> {
     (!is_given && context.ca_directory.is_some() && context.admin_cert.is_none()).then_some(context)
 }
 
-/// Chooses a certificate name that no other computer has. `context_directory` holds this computer's keys.
+/// Chooses a certificate name that no other computer has. `directory` holds this computer's keys.
 ///
 /// On a node's server the name is the node's name, so that the key is revoked together with that server.
 pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Path) -> Result<Slug, Failure> {

@@ -42,7 +42,7 @@ pub(crate) enum ConsentCommand {
     Revoke(RevokeArgs),
 }
 
-/// For what a consent is.
+/// The purpose of a consent.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub(crate) enum PurposeArg {
     Treatment,

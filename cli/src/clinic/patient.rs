@@ -61,7 +61,7 @@ pub(crate) enum PatientCommand {
     Merge(MergeArgs),
 }
 
-/// By what.
+/// The criteria of a patient search.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct FindArgs {

@@ -131,13 +131,13 @@ async fn load_unit_zones(session: &Session, cluster: &crate::session::calls::Clu
     known.unwrap_or_else(|| session.zone.clone())
 }
 
-fn record(text: &str) -> Result<Id, Failure> {
+fn parse_record_id(text: &str) -> Result<Id, Failure> {
     ids::parse_id(Phrase("record"), LabelKind::Record, text)
 }
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let answer = cluster.record(record(&args.record)?, args.version).await?;
+    let answer = cluster.record(parse_record_id(&args.record)?, args.version).await?;
     if answer.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
         session.out.print_remark(&say!(session.out.lang, "cli-record-withdrawn"));
     }
@@ -183,7 +183,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
 
 async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let object = record(&args.record)?;
+    let object = parse_record_id(&args.record)?;
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
     let header = session.write_header(&args.write)?;
     let request = AmendRecordRequest {
@@ -199,7 +199,7 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
-    let (object, header) = (record(&args.record)?, session.write_header(&args.write)?);
+    let (object, header) = (parse_record_id(&args.record)?, session.write_header(&args.write)?);
     let request = WithdrawRecordRequest {
         header: None,
         record_id: object.to_wire(),
@@ -227,14 +227,14 @@ fn to_json(head: &RecordHead) -> Object {
 }
 
 /// An import gives the earliest possible time to records whose source has no date.
-fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
+fn format_authored_time(lang: Lang, zone: &Zone, ms: i64) -> String {
     if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.format_minute(ms, lang) }
 }
 
 fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
     let rows = records.iter().map(|head| {
         vec![
-            authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
+            format_authored_time(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
             head.kind.as_str().into(),
             Cell::version(head.version),
             zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into(),
@@ -277,7 +277,7 @@ fn record_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Name
         (Phrase("patient"), names.of(&head.patient_id).into()),
         (Phrase("unit"), names.of(&head.unit_id).into()),
         (Phrase("kind"), head.kind.into()),
-        (Phrase("authored"), authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
+        (Phrase("authored"), format_authored_time(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
         (Phrase("version"), Cell::version(head.version)),
         (Phrase("written"), zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into()),
         (Phrase("author"), ids::format_id(&head.author_id).into()),

@@ -36,7 +36,7 @@ pub(crate) struct ConfirmationArgs {
     yes: bool,
 }
 
-/// Until when, why, and whether to ask.
+/// The end time, the reason and the confirmation of a pause or a maintenance.
 #[derive(Debug, Args)]
 pub(crate) struct UntilArgs {
     #[arg(long, value_name = "TIME", help = "help-lead-until")]
@@ -76,7 +76,7 @@ pub(crate) struct PreferArgs {
     consent: ConfirmationArgs,
 }
 
-/// One node.
+/// The commands that control whether one node becomes the leader.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
     #[command(about = "help-lead-drain")]

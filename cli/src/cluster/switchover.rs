@@ -35,7 +35,7 @@ pub(crate) struct SwitchoverArgs {
     yes: bool,
 }
 
-/// The switchover that waits for its time.
+/// The commands about the scheduled switchover.
 #[derive(Debug, Subcommand)]
 enum SwitchoverCommand {
     #[command(about = "help-switchover-cancel")]

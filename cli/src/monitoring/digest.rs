@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// The pause between two polling rounds.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// For how long.
+/// How long `plantao digest` waits for the nodes to reach a common log index.
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
     #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = crate::time::seconds_parser(0..=3_600), help = "help-digest-wait")]

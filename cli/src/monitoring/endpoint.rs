@@ -26,7 +26,7 @@ pub(crate) struct EndpointArgs {
     plane: EndpointPlane,
 }
 
-/// What the node is to be.
+/// The role that the wanted node must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum EndpointRole {
     /// The leader, which takes writes without forwarding them
@@ -35,7 +35,7 @@ enum EndpointRole {
     Reader,
 }
 
-/// Which listener.
+/// The API whose address is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum EndpointPlane {
     /// The public API, for programs

@@ -67,7 +67,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
     let (sender, mut receiver) = mpsc::channel(BUFFERED_EVENTS_MAX);
     let mut following = JoinSet::new();
     for node in nodes {
-        following.spawn(follow(node.events(true), sender.clone()));
+        following.spawn(forward_node_events(node.events(true), sender.clone()));
     }
     drop(sender);
     while left > 0 {
@@ -105,7 +105,7 @@ async fn read_retained_events(mut follower: EventFollower) -> (Vec<ReportedEvent
     (reported, lost)
 }
 
-async fn follow(mut follower: EventFollower, tell: mpsc::Sender<Result<ReportedEvent, UnreachableNode>>) {
+async fn forward_node_events(mut follower: EventFollower, tell: mpsc::Sender<Result<ReportedEvent, UnreachableNode>>) {
     let mut reporter = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         let reported = match next {

@@ -21,7 +21,7 @@ use plantao_proto::public::v1::{
 use plantao_text::Phrase;
 use std::path::PathBuf;
 
-/// Without a command, it shows the inventory.
+/// Without a subcommand, the command shows the inventory.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(super) struct InventoryArgs {

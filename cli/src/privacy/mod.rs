@@ -26,7 +26,7 @@ use futures_util::future::LocalBoxFuture;
 use plantao_client::Error;
 use plantao_proto::public::v1::{GetDeskRequest, GetDeskResponse};
 
-/// Without a command, it shows what is due.
+/// Without a subcommand, `plantao privacy` lists the duties that are due.
 #[derive(Debug, Args)]
 pub(crate) struct PrivacyArgs {
     #[command(subcommand)]

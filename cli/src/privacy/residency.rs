@@ -19,7 +19,7 @@ use plantao_text::Phrase;
 /// `backup status` shows this many digits of a copy's id.
 const ID_DIGITS_MIN: usize = 8;
 
-/// Without a command, it lists them.
+/// Without a subcommand, the command lists the country of each node and copy.
 #[derive(Debug, Args)]
 pub(super) struct ResidencyArgs {
     #[command(subcommand)]

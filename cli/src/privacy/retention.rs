@@ -16,7 +16,7 @@ use plantao_messages::say;
 use plantao_proto::public::v1::{AsOf, GetRetentionResponse, Hold, Retention, SetHoldRequest, SetRetentionRequest};
 use plantao_text::Phrase;
 
-/// The commands about terms and holds.
+/// The commands about retention periods and legal holds.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RetentionCommand {
     #[command(about = "help-retention-expired")]

@@ -23,7 +23,7 @@ use std::path::PathBuf;
 /// The table names the reviews of one year. JSON has all that the node sends.
 const REVIEWS_SHOWN: usize = 4;
 
-/// Without a command, it shows a review.
+/// Without a subcommand, the command shows an access review.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(super) struct ReviewArgs {

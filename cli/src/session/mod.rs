@@ -76,7 +76,7 @@ pub(crate) enum ConfirmationSubject {
 }
 
 impl Session {
-    /// The cluster that flags, environment and contexts name.
+    /// Opens the public API of the cluster that the flags, the environment and the context select.
     pub(crate) fn cluster(&self) -> Result<ClusterCalls, Failure> {
         let calls = self.cluster_without_provisional()?;
         Ok(if self.global.provisional { calls.accepting_provisional() } else { calls })
@@ -114,7 +114,7 @@ impl Session {
         open_cluster(&settings, &ConnectOptions { connections, ..self.connect_options() })
     }
 
-    /// The admin plane of every node of the context, and the context's label.
+    /// Opens the admin API of every node of the context. Also returns the context's label.
     pub(crate) fn admin(&self) -> Result<(Cluster, String), Failure> {
         let settings = context::resolve(&self.global)?;
         if settings.context.admin_endpoints.is_empty() {

@@ -58,61 +58,81 @@ enum NodeProbeResult {
     Hung,
 }
 
+/// Runs `command`. If it is slow or cannot reach the cluster, probes the nodes and names the cause.
 pub(crate) async fn run_with_diagnosis(
     needs: RequiredPorts,
     session: &Session,
     command: impl Future<Output = Result<Exit, Failure>>,
 ) -> Result<Exit, Failure> {
-    let (began, mut command) = (Instant::now(), Box::pin(command));
-    let probes = if needs == RequiredPorts::Unknown { Vec::new() } else { probe_nodes(needs, session).await };
-    let has_leader = probes.iter().any(|(_, knock)| matches!(knock, NodeProbeResult::IsLeader));
-    let awaits_leader = needs == RequiredPorts::Leader && !has_leader && !session.global.stale;
-    if let Some((answered, _)) = probes.iter().find(|(_, knock)| {
-        matches!(knock, NodeProbeResult::IsLeader | NodeProbeResult::Healthy | NodeProbeResult::NoLeader)
-    }) {
-        let hung = probes.iter().filter(|(_, knock)| matches!(knock, NodeProbeResult::Hung));
+    let began = Instant::now();
+    let mut command = Box::pin(command);
+    if needs != RequiredPorts::Unknown {
+        probe_before_command(needs, session).await?;
+    }
+    let explain_delay = async {
+        sleep_until(began + DIAGNOSE_SLOW_COMMAND_AFTER).await;
+        print_cause_of_delay(needs, session).await;
+    };
+    let result = tokio::select! {
+        result = &mut command => result,
+        () = explain_delay, if needs != RequiredPorts::Unknown && !session.out.format.is_json() => command.await,
+    };
+    match result {
+        Err(failure @ (Failure::Connect { .. } | Failure::Unavailable { .. } | Failure::NoLeader)) => {
+            Err(refine_failure(failure, needs, session).await)
+        }
+        result => result,
+    }
+}
+
+/// Records the slow nodes in `session`, and waits for a leader if the command needs one.
+/// Fails if no node works and one refuses the caller, which waiting cannot cure.
+async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result<(), Failure> {
+    let probes = probe_nodes(needs, session).await;
+    let has_leader = probes.iter().any(|(_, result)| matches!(result, NodeProbeResult::IsLeader));
+    let answering = probes.iter().find(|(_, result)| {
+        matches!(result, NodeProbeResult::IsLeader | NodeProbeResult::Healthy | NodeProbeResult::NoLeader)
+    });
+    if let Some((answering_address, _)) = answering {
+        let hung = probes.iter().filter(|(_, result)| matches!(result, NodeProbeResult::Hung));
         let hung =
             Vec::from_iter(hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SKIP_HUNG_NODE_FOR)));
         let is_high_latency = !hung.is_empty()
             && needs != RequiredPorts::PublicPort
-            && reports_high_latency_link(session, answered).await;
+            && reports_high_latency_link(session, answering_address).await;
         session.slow_nodes.get_or_init(|| if is_high_latency { SlowNodes::HighLatency } else { SlowNodes::Hung(hung) });
     } else if let Some(refusal) = diagnose(probes).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
         return Err(refusal);
     }
-    if awaits_leader && let Ok((cluster, _)) = session.admin() {
+    let must_wait_for_leader = needs == RequiredPorts::Leader && !has_leader && !session.global.stale;
+    if must_wait_for_leader && let Ok((cluster, _)) = session.admin() {
         cluster.leader().await;
     }
-    let explain = async {
-        sleep_until(began + DIAGNOSE_SLOW_COMMAND_AFTER).await;
-        let is_wanted = |failure: &Failure| {
-            matches!(failure, Failure::Connect { .. }) || (needs == RequiredPorts::PublicPort && !session.global.stale)
-        };
-        if let Some(failure) = diagnose(probe_nodes(needs, session).await).filter(is_wanted) {
-            let FailureMessage { what, now, .. } =
-                FailureMessage::new(&failure, session.out.lang, &RefusalSubject::default());
-            session.out.print_remark(&say!(
-                session.out.lang,
-                "cli-still-trying",
-                code = failure.code(),
-                what,
-                advice = now
-            ));
-        }
-    };
-    let ended = tokio::select! {
-        ended = &mut command => ended,
-        () = explain, if needs != RequiredPorts::Unknown && !session.out.format.is_json() => command.await,
-    };
-    let Err(failure @ (Failure::Connect { .. } | Failure::Unavailable { .. } | Failure::NoLeader)) = ended else {
-        return ended;
-    };
-    Err(match (diagnose(probe_nodes(needs, session).await), &failure) {
-        (Some(Failure::NoLeader), _) if needs != RequiredPorts::PublicPort || session.global.stale => failure,
-        (Some(found @ Failure::Connect { .. }), Failure::NoLeader) => found,
-        (Some(Failure::Connect { .. }) | None, _) => failure,
-        (Some(found), _) => found,
-    })
+    Ok(())
+}
+
+async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
+    let Some(failure) = diagnose(probe_nodes(needs, session).await) else { return };
+    if matches!(failure, Failure::Connect { .. }) || is_fresh_public_call(needs, session) {
+        let lang = session.out.lang;
+        let FailureMessage { what, now, .. } = FailureMessage::new(&failure, lang, &RefusalSubject::default());
+        session.out.print_remark(&say!(lang, "cli-still-trying", code = failure.code(), what, advice = now));
+    }
+}
+
+/// Replaces the command's failure with the result of a new probe, if that result names the cause better.
+async fn refine_failure(failure: Failure, needs: RequiredPorts, session: &Session) -> Failure {
+    match diagnose(probe_nodes(needs, session).await) {
+        None => failure,
+        Some(Failure::NoLeader) if !is_fresh_public_call(needs, session) => failure,
+        Some(Failure::Connect { .. }) if !matches!(failure, Failure::NoLeader) => failure,
+        Some(diagnosis) => diagnosis,
+    }
+}
+
+/// Whether the command calls the public API without `--stale`, and so cannot work without a leader.
+fn is_fresh_public_call(needs: RequiredPorts, session: &Session) -> bool {
+    needs == RequiredPorts::PublicPort && !session.global.stale
 }
 
 /// Whether the node at this admin address reports a high-latency link to another node.
@@ -189,14 +209,14 @@ pub(crate) fn hang_threshold(cluster: &Cluster, timeout: Duration, quickest: Dur
 }
 
 async fn probe_address(cluster: &Cluster, needs: RequiredPorts, at: usize, address: &str) -> NodeProbeResult {
-    let led = |is_led| if is_led { NodeProbeResult::Healthy } else { NodeProbeResult::NoLeader };
+    let classify = |has_leader| if has_leader { NodeProbeResult::Healthy } else { NodeProbeResult::NoLeader };
     let answer = match cluster.only(address).filter(|_| needs == RequiredPorts::PublicPort) {
         Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
             let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
-            led(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
+            classify(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
         }),
         None => cluster.admin_nodes()[at].get_health().await.map(|health| {
-            if health.role() == NodeRole::Leader { NodeProbeResult::IsLeader } else { led(health.leader_id != 0) }
+            if health.role() == NodeRole::Leader { NodeProbeResult::IsLeader } else { classify(health.leader_id != 0) }
         }),
     };
     match answer {

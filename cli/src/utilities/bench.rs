@@ -23,7 +23,7 @@ const SIMULATED_MEDIA_CHECK: (&str, &str) = ("D16", "simulated");
 /// The spinner's refresh interval.
 const SPINNER_INTERVAL: Duration = Duration::from_millis(200);
 
-/// What is measured.
+/// The operation that a benchmark measures.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub(crate) enum KindArg {
     Write,

@@ -6,7 +6,7 @@ use crate::help;
 use crate::session::Session;
 use clap::Args;
 
-/// Shells with a completion of ours.
+/// The shells for which the CLI can print a completion script.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub(crate) enum Shell {
     Bash,
@@ -14,14 +14,14 @@ pub(crate) enum Shell {
     Fish,
 }
 
-/// For which shell.
+/// The arguments of `plantao completion`.
 #[derive(Debug, Args)]
 pub(crate) struct CompletionArgs {
     #[arg(value_enum, help = "help-completion-shell")]
     shell: Shell,
 }
 
-/// Prints the script.
+/// Prints the completion script for the chosen shell.
 pub(crate) fn run(args: &CompletionArgs, root: clap::Command, session: &Session) -> Result<Exit, Failure> {
     let mut command = help::completion_tree(root, session.out.lang);
     let shell = match args.shell {

@@ -19,7 +19,7 @@ use plantao_proto::public::v1;
 /// A multiple of three, so that the Base64 of the ranges can be joined.
 const RANGE_BYTES: u32 = 3 << 20;
 
-/// Keeps `turn` until the last range is read.
+/// Keeps `permit` until the last range is read.
 pub(super) async fn download(
     program: &Program,
     id: &str,

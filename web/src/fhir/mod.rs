@@ -2,7 +2,7 @@
 //! decides every right. It never accepts provisional work, because a stock client takes every 2xx for final.
 //!
 //! ```text
-//! request ─► access: token, turn ─► body ─► route ─┬► search, directory, binary ─┐
+//! request ─► access: token, slot ─► body ─► route ─┬► search, directory, binary ─┐
 //!                                     └► bundle ─► └► write ─────────────────────┴► Reply, or an Issue
 //! ```
 

@@ -44,7 +44,7 @@ impl Reply {
         }
     }
 
-    /// Holds the permit `turn` until a large response is sent, so that a slow client cannot pile up responses in memory.
+    /// Holds `permit` until a large response is sent, so that a slow client cannot pile up responses in memory.
     pub(super) fn respond(self, base: &str, permit: impl Send + 'static) -> Response {
         let mut headers =
             vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];

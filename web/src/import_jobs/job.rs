@@ -56,7 +56,7 @@ impl ImportJob {
         self.state.borrow().clone()
     }
 
-    /// Waits up to `patience` for the work to end, so that a small file needs no progress page.
+    /// Waits up to `timeout` for the work to end, so that a small file needs no progress page.
     pub(crate) async fn state_within(&self, timeout: Duration) -> JobState {
         let mut changes = self.state.subscribe();
         drop(tokio::time::timeout(timeout, changes.wait_for(|state| !state.stage.is_working())).await);

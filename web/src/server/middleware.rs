@@ -65,20 +65,21 @@ pub(crate) fn https_router(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .with_state(Arc::clone(app))
 }
 
+/// Refuses a form that another site has submitted, and adds the security headers to every response.
 pub(crate) async fn check_origin_and_add_headers(request: Request, next: Next) -> Response {
-    let own = format!("https://{}", authority(request.uri(), request.headers()));
+    let own_origin = format!("https://{}", authority(request.uri(), request.headers()));
     let is_scripted = request.headers().contains_key(REDIRECT_AS_HEADER);
-    let mut response =
-        if request.method().is_safe() || request.headers().get("origin").is_some_and(|origin| origin == &own) {
-            next.run(request).await
-        } else {
-            Problem::new(
-                StatusCode::FORBIDDEN,
-                "Este pedido veio de outro site.",
-                "Nada foi alterado. Abra o Plantão e repita por lá.",
-            )
-            .into_response()
-        };
+    let is_same_origin = request.headers().get("origin").is_some_and(|origin| origin == &own_origin);
+    let mut response = if request.method().is_safe() || is_same_origin {
+        next.run(request).await
+    } else {
+        Problem::new(
+            StatusCode::FORBIDDEN,
+            "Este pedido veio de outro site.",
+            "Nada foi alterado. Abra o Plantão e repita por lá.",
+        )
+        .into_response()
+    };
     for (name, value) in HEADERS {
         // Keep headers that are already set: the service worker's script and the bookmark's redirect have their own values.
         response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));

@@ -12,6 +12,7 @@ use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::Error;
 use plantao_client::services::Acting;
+use plantao_proto::public::v1::SessionUnit;
 use plantao_text::code;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -31,9 +32,11 @@ impl FromRequest<Arc<App>> for StaffRequest {
         if http.cluster_view.is_overdue() && http.head.method.is_safe() && http.head.uri.path() != "/agenda" {
             return Err(Redirect::to("/agenda").into_response());
         }
-        let back =
-            http.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
-        let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
+        // Only the agenda reopens after the sign-in, because the next person must not land in the previous person's chart.
+        let return_url =
+            http.head.uri.path_and_query().filter(|url| url.path() == "/agenda").map_or("", |url| url.as_str());
+        let sign_in =
+            format!("/entrar?volta={}", form_urlencoded::byte_serialize(return_url.as_bytes()).collect::<String>());
         Self::authenticate(http)
             .await
             .map_err(|error| Problem::from(error).into_response())?
@@ -46,30 +49,23 @@ impl StaffRequest {
     pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
         let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
         let session = match http.session(&unlocked.token).await {
-            Ok(session) if session.has_second_factor || !http.is_outside() => session,
-            Err(error) if error.code() != Some(code::NO_SESSION) => return Err(error),
-            _ => return Ok(None),
+            Ok(session) => session,
+            Err(error) if error.code() == Some(code::NO_SESSION) => return Ok(None),
+            Err(error) => return Err(error),
         };
-        let (person, mut units) = (session.person.unwrap_or_default(), session.units);
+        if !session.has_second_factor && http.is_outside() {
+            return Ok(None);
+        }
+        let person = session.person.unwrap_or_default();
+        let mut units = session.units;
         units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
-        // A retired unit opens only where the address names it.
-        let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
-        let usual = [unlocked.unit.as_str(), http.home_unit()].into_iter().find(is_in_use);
-        let only = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
-        let candidates = [only.map_or("", |unit| &unit.slug), http.fields.get("unidade"), usual.unwrap_or_default()];
-        let unit = candidates
-            .iter()
-            .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
-            .or(units.first())
-            .cloned()
-            .unwrap_or_default();
+        let unit = choose_unit(&http, &units, &unlocked.unit);
         if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
             http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
         }
-        let is_everywhere = !works_in_a_unit(&person);
         let client = http.cluster_view.client().acting_for(&Acting::Session {
             token: &unlocked.token,
-            unit: if is_everywhere { "" } else { &unit.slug },
+            unit: if works_in_a_unit(&person) { &unit.slug } else { "" },
         })?;
         let mut req = Self {
             zone: Zone::named(&unit.time_zone),
@@ -99,4 +95,20 @@ impl StaffRequest {
         );
         Ok(Some(req))
     }
+}
+
+/// Chooses the unit in which the request acts. In order of preference: a unit whose provisional work is overdue, the unit that
+/// the request names, the unit that the person used last, the unit of the browser, and the first of `units`.
+fn choose_unit(http: &BrowserRequest, units: &[SessionUnit], last_used: &str) -> SessionUnit {
+    let find = |slug: &str| units.iter().find(|unit| unit.slug == slug);
+    // A retired unit opens only if the request names it.
+    let find_active = |slug: &str| find(slug).filter(|unit| unit.retired_ms == 0);
+    let overdue = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
+    overdue
+        .or_else(|| find(http.fields.get("unidade")))
+        .or_else(|| find_active(last_used))
+        .or_else(|| find_active(http.home_unit()))
+        .or(units.first())
+        .cloned()
+        .unwrap_or_default()
 }

@@ -40,11 +40,16 @@ pub(crate) enum Undo {
     },
 }
 
-/// Restores a booking from the version that the person saw to an earlier version. Version 0 cancels the booking.
+/// Restores a booking from the version that the person saw to an earlier version.
 pub(crate) struct UndoStep {
     pub(crate) booking: Bytes,
     pub(crate) seen_version: u32,
     pub(crate) to: u32,
+}
+
+impl UndoStep {
+    /// The target version that undoes the booking itself, by cancelling it.
+    pub(crate) const BEFORE_CREATION: u32 = 0;
 }
 
 struct StoredReceipt {
@@ -85,7 +90,7 @@ impl Receipts {
 impl Undo {
     /// Whether the undo only cancels, which can be provisional. Any other undo is a restore or a block, and needs a majority.
     pub(crate) fn only_cancels(&self) -> bool {
-        matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.to == 0))
+        matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.to == UndoStep::BEFORE_CREATION))
     }
 }
 

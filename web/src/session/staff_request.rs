@@ -63,8 +63,8 @@ pub(crate) struct StaffRequest {
 }
 
 impl StaffRequest {
-    /// Runs a change and goes to the address that it returns. After a problem, the caller shows its form again.
-    /// After a provisional change, the address has the field `provisorio`.
+    /// Runs a change, and redirects to the URL that the change returns. After an error, the caller shows its form again.
+    /// After a provisional change, the URL has the field `provisorio`.
     pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
         if !self.can_write() {
             return Err(Problem::unavailable());

@@ -32,7 +32,7 @@ const NODE_POLL_INTERVAL: Duration = Duration::from_secs(60);
 /// A disk may not respond in its first seconds, so it is probed up to this many times.
 const PROBES_MAX: u8 = 5;
 
-/// Where the node is, and where disks go.
+/// The node's socket, and the mount point for backup disks.
 #[derive(Debug, Args)]
 pub(crate) struct AutoArgs {
     #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock", help = "help-archive-auto-socket")]
@@ -43,7 +43,7 @@ pub(crate) struct AutoArgs {
     device: Vec<PathBuf>,
 }
 
-/// A device, for as long as it stays plugged in.
+/// The service's state for one plugged-in block device.
 struct PluggedDisk {
     device: BlockDevice,
     connection: u64,

@@ -15,7 +15,7 @@ const QUOTA_BYTES_MIN: u64 = 1 << 20;
 pub(crate) enum ComputerCommand {
     #[command(about = "help-protect-add")]
     Add {
-        #[arg(value_name = "COMPUTER", value_parser = name, help = "help-protect-add-computer")]
+        #[arg(value_name = "COMPUTER", value_parser = parse_computer_name, help = "help-protect-add-computer")]
         computer: String,
         #[arg(long, value_name = "UNIT", help = "help-protect-add-unit")]
         unit: String,
@@ -48,7 +48,7 @@ pub(crate) enum ComputerCommand {
     Prune {
         #[command(flatten)]
         of: ComputerArgument,
-        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = pruning_ms, help = "help-protect-prune-for-ms")]
+        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = parse_pruning_ms, help = "help-protect-prune-for-ms")]
         for_ms: u32,
         #[arg(long, conflicts_with = "for_ms", help = "help-protect-prune-end")]
         end: bool,
@@ -82,16 +82,16 @@ pub(crate) enum ComputerCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct ComputerArgument {
-    #[arg(value_name = "COMPUTER", value_parser = name, help = "help-protect-named-computer")]
+    #[arg(value_name = "COMPUTER", value_parser = parse_computer_name, help = "help-protect-named-computer")]
     pub(super) computer: String,
 }
 
-/// `None` keeps what a known computer has.
+/// A computer's quota and backup period. `None` keeps an existing computer's value.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct Terms {
-    #[arg(long = "quota", value_name = "SIZE", value_parser = quota_bytes, help = "help-protect-terms-quota-bytes")]
+    #[arg(long = "quota", value_name = "SIZE", value_parser = parse_quota_bytes, help = "help-protect-terms-quota-bytes")]
     pub(super) quota_bytes: Option<u64>,
-    #[arg(long = "every", value_name = "DURATION", value_parser = every_ms, help = "help-protect-terms-every-ms")]
+    #[arg(long = "every", value_name = "DURATION", value_parser = parse_every_ms, help = "help-protect-terms-every-ms")]
     pub(super) every_ms: Option<u64>,
 }
 
@@ -117,7 +117,7 @@ pub(crate) struct ScriptArgs {
     pub(super) os: Os,
     #[arg(long, value_name = "NODE", help = "help-protect-delivery-via")]
     pub(super) via: Option<String>,
-    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = every_ms, help = "help-protect-delivery-wait-ms")]
+    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = parse_every_ms, help = "help-protect-delivery-wait-ms")]
     pub(super) wait_ms: u64,
 }
 
@@ -128,13 +128,13 @@ pub(crate) enum Os {
 }
 
 /// Validates a computer's name by the cluster's rule. A valid name also needs no quotes in a script.
-fn name(text: &str) -> Result<String, &'static str> {
+fn parse_computer_name(text: &str) -> Result<String, &'static str> {
     let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let is_name = (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-');
     is_name.then(|| text.to_owned()).ok_or(Phrase("cli-name-1-to-32-lowercase").local())
 }
 
-fn quota_bytes(text: &str) -> Result<u64, &'static str> {
+fn parse_quota_bytes(text: &str) -> Result<u64, &'static str> {
     let bytes = ParseOptions::default().short_units(UnitSystem::Iec).parse(text).ok().map(|size| size.as_u64());
     // The library gives the largest number for a size that overflows.
     bytes.filter(|bytes| (QUOTA_BYTES_MIN..u64::MAX).contains(bytes)).ok_or(Phrase("cli-size-of-at-least-1mib").local())
@@ -144,11 +144,11 @@ fn span_ms(text: &str) -> Option<u64> {
     if text == "0" { Some(0) } else { time::parse_span_ms(text)?.try_into().ok() }
 }
 
-fn every_ms(text: &str) -> Result<u64, &'static str> {
+fn parse_every_ms(text: &str) -> Result<u64, &'static str> {
     span_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or(Phrase("cli-time-of-at-most-366d").local())
 }
 
-fn pruning_ms(text: &str) -> Result<u32, &'static str> {
+fn parse_pruning_ms(text: &str) -> Result<u32, &'static str> {
     let ms = span_ms(text).filter(|ms| (1..=HOUR_MS).contains(ms));
     ms.and_then(|ms| ms.try_into().ok()).ok_or(Phrase("cli-time-from-1s-to-1h").local())
 }
@@ -159,13 +159,19 @@ mod tests {
 
     #[test]
     fn sizes_and_durations_must_be_within_the_cluster_limits() {
-        let sizes = ["1MiB", "100 GiB", "2t", "5GB", "2097152"].map(|text| quota_bytes(text).ok());
+        let sizes = ["1MiB", "100 GiB", "2t", "5GB", "2097152"].map(|text| parse_quota_bytes(text).ok());
         assert_eq!(sizes, [1 << 20, 100 << 30, 2 << 40, 5_000_000_000, 2 << 20].map(Some));
         for text in ["", "100", "GiB", "1,5GiB", "-1GiB", "1MB", "99999999999TiB"] {
-            assert!(quota_bytes(text).is_err(), "{text}");
+            assert!(parse_quota_bytes(text).is_err(), "{text}");
         }
-        assert_eq!(["0", "6h", "367d", "6"].map(|text| every_ms(text).ok()), [Some(0), Some(6 * HOUR_MS), None, None]);
-        assert_eq!(["0s", "1h", "61min"].map(|text| pruning_ms(text).ok()), [None, Some(3_600_000), None]);
-        assert_eq!(["pc-1", "PC", "-a", "a b", ""].map(|text| name(text).is_ok()), [true, false, false, false, false]);
+        assert_eq!(
+            ["0", "6h", "367d", "6"].map(|text| parse_every_ms(text).ok()),
+            [Some(0), Some(6 * HOUR_MS), None, None]
+        );
+        assert_eq!(["0s", "1h", "61min"].map(|text| parse_pruning_ms(text).ok()), [None, Some(3_600_000), None]);
+        assert_eq!(
+            ["pc-1", "PC", "-a", "a b", ""].map(|text| parse_computer_name(text).is_ok()),
+            [true, false, false, false, false]
+        );
     }
 }

@@ -58,7 +58,7 @@ impl RepositoryAccess {
         format!("rest:https://{computer}:{}@{}/restic/{computer}/{time}", secrets.account_password, server.address)
     }
 
-    /// The script that installs the backup. `source_list` comes from [`source_list`].
+    /// Returns the script that installs the backup. `list` comes from [`source_list`].
     pub(super) fn install_script(&self, (os, lang): (Os, Lang), list: &str, every_ms: u64) -> String {
         let (installer, program) = match os {
             Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),

@@ -71,11 +71,11 @@ impl ListArgs {
     /// A date given as `--to` is inclusive. Without `--to`, the list ends with the day of `--from`.
     fn interval(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
         let Some(from) = &self.from else {
-            return zone.day(&self.day.clone().unwrap_or_else(|| zone.day_of(time::now_ms())));
+            return zone.parse_day_range(&self.day.clone().unwrap_or_else(|| zone.day_of(time::now_ms())));
         };
         let from_ms = zone.parse(from)?;
         let to = self.to.clone().unwrap_or_else(|| zone.day_of(from_ms));
-        let to_ms = zone.day(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
+        let to_ms = zone.parse_day_range(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
         if to_ms <= from_ms {
             return Err(Failure::BadValue { field: "--to", why: Phrase("cli-not-after").to_string() });
         }

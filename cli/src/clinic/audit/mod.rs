@@ -31,7 +31,7 @@ pub(crate) enum AuditCommand {
     Who(who::WhoArgs),
 }
 
-/// A part of the system that changes are told of.
+/// A module of the clinic's data, by which `audit` and `watch` filter changes.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub(crate) enum ModuleArg {
     Directory,

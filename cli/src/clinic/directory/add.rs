@@ -62,7 +62,7 @@ pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Fail
     Ok(exit)
 }
 
-pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
     if args.slug.as_str() == WHOLE_CLUSTER {
         return Err(Failure::BadValue { field: "UNIT", why: Phrase("cli-in-certificates-name-means-all").to_string() });
     }

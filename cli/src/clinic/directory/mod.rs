@@ -67,7 +67,7 @@ pub(crate) struct UnitFilter {
 /// Runs `plantao unit`.
 pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        UnitCommand::Add(args) => add::unit(args, session).await,
+        UnitCommand::Add(args) => add::add_unit(args, session).await,
         UnitCommand::Rename(args) => change::rename(EntryKind::Unit, args, session).await,
         UnitCommand::Retire(args) => change::retire(EntryKind::Unit, args, session).await,
         UnitCommand::Zone(args) => add::zone(args, session).await,

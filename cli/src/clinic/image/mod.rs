@@ -96,7 +96,7 @@ pub(crate) struct GetArgs {
     out: PathBuf,
     #[arg(long, help = "help-image-get-thumbnail")]
     thumbnail: bool,
-    #[arg(long, value_name = "FIRST-LAST", value_parser = range, help = "help-image-get-range")]
+    #[arg(long, value_name = "FIRST-LAST", value_parser = parse_byte_range, help = "help-image-get-range")]
     range: Option<(u64, u64)>,
     #[arg(long, help = "help-file-get-force")]
     force: bool,
@@ -133,7 +133,7 @@ fn parse_image_id(text: &str) -> Result<Id, Failure> {
 }
 
 /// Parses `FIRST-LAST` or `FIRST-` into offset and length. A length of 0 means up to the end.
-fn range(text: &str) -> Result<(u64, u64), String> {
+fn parse_byte_range(text: &str) -> Result<(u64, u64), String> {
     let bad = || Phrase("cli-first-and-last-byte").to_string();
     let (first, last) = text.split_once('-').ok_or_else(bad)?;
     let number = |text: &str| {
@@ -470,11 +470,11 @@ mod tests {
 
     #[test]
     fn byte_range_includes_both_ends() {
-        assert_eq!(range("0-1023"), Ok((0, 1_024)));
-        assert_eq!(range("7-7"), Ok((7, 1)));
-        assert_eq!(range("1024-"), Ok((1_024, 0)));
+        assert_eq!(parse_byte_range("0-1023"), Ok((0, 1_024)));
+        assert_eq!(parse_byte_range("7-7"), Ok((7, 1)));
+        assert_eq!(parse_byte_range("1024-"), Ok((1_024, 0)));
         for bad in ["", "-", "-5", "5", "9-8", "0x1-2", "+1-2", "1-2-3", "0-18446744073709551615"] {
-            assert!(range(bad).is_err(), "{bad}");
+            assert!(parse_byte_range(bad).is_err(), "{bad}");
         }
     }
 

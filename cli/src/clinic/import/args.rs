@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Files, or a subcommand.
+/// The arguments of `plantao import`: either files or a subcommand.
 #[derive(Debug, Args)]
 #[command(subcommand_negates_reqs = true)]
 pub(crate) struct ImportArgs {
@@ -49,7 +49,7 @@ pub(super) struct FileArgs {
     pub(super) paths: Vec<PathBuf>,
     #[arg(long, value_name = "UNIT", help = "help-import-file-unit")]
     pub(super) unit: Option<String>,
-    #[arg(long, value_name = "NAME", value_parser = source_name, help = "help-import-file-source")]
+    #[arg(long, value_name = "NAME", value_parser = parse_source_name, help = "help-import-file-source")]
     pub(super) source: Option<String>,
     #[arg(long, conflicts_with_all = ["read_back", "conflicting"], help = "help-import-file-dry-run")]
     pub(super) dry_run: bool,
@@ -61,7 +61,7 @@ pub(super) struct FileArgs {
     missing: Option<MissingArg>,
     #[arg(long, help = "help-import-file-trust-export")]
     trust_export: bool,
-    #[arg(long, value_name = "DURATION", value_parser = interval, help = "help-import-file-every")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_interval, help = "help-import-file-every")]
     pub(super) every: Option<Duration>,
     #[arg(long, value_name = "FILE", help = "help-import-file-columns")]
     pub(super) columns: Option<PathBuf>,
@@ -138,7 +138,7 @@ pub(crate) fn interpretations_with_folder_as_path(
 }
 
 /// Validates a source's name. In an id, the name comes before each label of the source, separated by a colon.
-fn source_name(text: &str) -> Result<String, &'static str> {
+fn parse_source_name(text: &str) -> Result<String, &'static str> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
     if (1..=32).contains(&text.len()) && text.bytes().all(is_plain) {
         Ok(text.to_owned())
@@ -147,7 +147,7 @@ fn source_name(text: &str) -> Result<String, &'static str> {
     }
 }
 
-fn interval(text: &str) -> Result<Duration, &'static str> {
+fn parse_interval(text: &str) -> Result<Duration, &'static str> {
     let ms = if text == "0" { Some(0) } else { time::parse_span_ms(text) };
     ms.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis).ok_or(Phrase("cli-time-such-as-24h").local())
 }

@@ -1,9 +1,9 @@
 //! `plantao import PATH…`, `import list` and `import undo`. The client library does the import; this module prompts and reports.
 //!
 //! ```text
-//! input ─► importer ─► proofs ─► view (standard output), story (standard error), refused (files)
+//! input ─► importer ─► proofs ─► view (standard output), explanation (standard error), refused_rows
 //!             ▲                    │
-//!             └────── held ◄───────┘   a person decides, and the import runs again
+//!             └─ held_patients ◄───┘   a person decides, and the import runs again
 //! ```
 
 mod args;

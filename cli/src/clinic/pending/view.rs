@@ -68,7 +68,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
     }
 }
 
-/// `people.zone` must be the time zone of the item's unit.
+/// `formatter.zone` must be the time zone of the item's unit.
 pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: String) -> Report {
     let (lang, summary) = (formatter.lang, summary(item, unit));
     let mut fields: Vec<(Phrase, String)> = vec![

@@ -82,7 +82,7 @@ impl PersonFormatter {
         texts.map(Cell::from).into()
     }
 
-    /// `link` leads to the first of `pages`.
+    /// `link` leads to the first of `web_apps`.
     fn invitation(&self, person: &Person, link: &str, web_apps: &[WebAppAddress]) -> Vec<String> {
         let lang = self.lang;
         let mut lines: Vec<String> = say!(lang, "cli-invitation", link).lines().map(str::to_owned).collect();

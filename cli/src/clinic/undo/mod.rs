@@ -23,7 +23,7 @@ use view::PlanView;
 /// Digits of a plan's number in a command: enough to distinguish two plans.
 const PLAN_DIGITS: usize = 8;
 
-/// Undo.
+/// The commands that restore the clinic's data to an earlier time.
 #[derive(Debug, Subcommand)]
 pub(crate) enum UndoCommand {
     #[command(about = "help-restore-plan")]

@@ -11,7 +11,7 @@ use plantao_net::system::shell::shell_word;
 use plantao_proto::public::v1::{DescribeRestoreScopeRequest, Module, RestoreScope};
 use plantao_text::Phrase;
 
-/// What can be undone.
+/// A module whose changes can be undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum UndoModule {
     Agenda,
@@ -31,7 +31,7 @@ pub(crate) struct ScopeArgs {
     cancel_new: bool,
 }
 
-/// Everything that is given must hold.
+/// The filters of an undo. An object must match every filter that is given.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true)]
 struct ScopeFilter {
@@ -69,7 +69,7 @@ impl ScopeArgs {
 
     /// Refuses a mistyped time before contacting the cluster.
     pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
-        self.of.day.as_deref().map(|day| zone.day(day)).transpose()?;
+        self.of.day.as_deref().map(|day| zone.parse_day_range(day)).transpose()?;
         zone.parse(self.time()).map(drop)
     }
 
@@ -90,7 +90,7 @@ impl ScopeArgs {
         }
         let zone = zones.shared_by(&found.unit_ids);
         if let Some(day) = &self.of.day {
-            (scope.day_from_ms, scope.day_to_ms) = zone.day(day)?;
+            (scope.day_from_ms, scope.day_to_ms) = zone.parse_day_range(day)?;
         }
         let merges = found.merged_patient_ids.split_first().map_or_else(Vec::new, |(main, duplicates)| {
             let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));

@@ -29,7 +29,7 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Long enough for several elections with the slow timers.
 const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Some nodes and a reason.
+/// The nodes to promote or demote, and the reason.
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArgs {
     #[arg(value_name = "NODE", required = true, num_args = 1..=50, help = "help-member-change-nodes")]

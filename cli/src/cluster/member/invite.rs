@@ -27,7 +27,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-/// For a network of which no machine can be called.
+/// Makes the cluster connect to the new server, if no member accepts incoming connections.
 #[derive(Debug, Args)]
 pub(super) struct CallArgs {
     #[arg(long, value_name = "HOST", requires = "invitation", help = "help-member-invite-call")]

@@ -16,7 +16,7 @@ use plantao_proto::admin::v1::{
 use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
-/// One node that goes for good.
+/// The arguments for removing one node permanently.
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArgs {
     #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]

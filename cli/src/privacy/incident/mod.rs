@@ -299,7 +299,8 @@ async fn show_change(
 impl ScopeArgs {
     async fn step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step, Failure> {
         let zone = &session.zone;
-        let end = |text: String| zone.day(&text).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse_past(&text));
+        let end =
+            |text: String| zone.parse_day_range(&text).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse_past(&text));
         let to_ms = self.until.map_or(Ok(time::now_ms()), end)?;
         let from_ms = self.from.map_or(Ok(0), |text| zone.parse_past(&text))?;
         if to_ms <= from_ms {

@@ -22,7 +22,7 @@ const DAY_SECONDS: u64 = 86_400;
 const RECORD_TIME_MAX: Duration = Duration::from_secs(10);
 const REQUEST_BYTES_MAX: u64 = 16 << 10;
 
-/// For whom.
+/// The subject, the lifetime and the output directory of a new certificate.
 #[derive(Debug, Args)]
 pub(crate) struct IssueArgs {
     #[command(flatten)]

@@ -29,7 +29,7 @@ use std::time::SystemTime;
 
 const ROTATION_NOT_STARTED: Phrase = Phrase("cli-every-node-certificate-from-current");
 
-/// The steps.
+/// The three steps of a root rotation.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
     #[command(about = "help-pki-rotate-start")]

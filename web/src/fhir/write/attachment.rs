@@ -155,13 +155,13 @@ async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue>
     let (consents, now) =
         (program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?, time::now_ms());
     let valid = consents.into_iter().rev().find_map(|found| {
-        let Some(Content::Consent(write_one)) = found.content else { return None };
-        let is_valid = !write_one.revoked
-            && write_one.valid_from_ms <= now
-            && (write_one.valid_until_ms == 0 || now < write_one.valid_until_ms);
-        Id::from_wire(&write_one.id)
+        let Some(Content::Consent(consent)) = found.content else { return None };
+        let is_valid = !consent.revoked
+            && consent.valid_from_ms <= now
+            && (consent.valid_until_ms == 0 || now < consent.valid_until_ms);
+        Id::from_wire(&consent.id)
             .ok()
-            .filter(|_| is_valid && write_one.purposes().any(|purpose| purpose == v1::Purpose::ClinicalImages))
+            .filter(|_| is_valid && consent.purposes().any(|purpose| purpose == v1::Purpose::ClinicalImages))
     });
     let fix =
         "create a Consent for clinical-images; for the picture of a paper, set type.text to report, term or contract";

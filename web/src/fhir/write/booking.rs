@@ -58,7 +58,7 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Booking) -> Res
     let has_declined = sent
         .get("participant")
         .as_array()
-        .is_some_and(|all| all.iter().any(|write_one| write_one["status"] == "declined"));
+        .is_some_and(|all| all.iter().any(|participant| participant["status"] == "declined"));
     if has_declined && state == AppointmentState::Booked {
         return Err(Issue::new(
             422,

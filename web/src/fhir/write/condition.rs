@@ -80,8 +80,8 @@ fn identifiers(sent: &SubmittedResource, person: &v1::Demographics) -> Vec<Value
     let listed = sent.members.get("identifier");
     let listed = listed.as_array().into_iter().flatten().take(IDENTIFIERS_MAX);
     let own = listed
-        .filter(|write_one| !write_one["system"].as_str().is_some_and(is_cpf_system))
-        .map(|write_one| json!([write_one["system"], write_one["value"]]));
+        .filter(|entry| !entry["system"].as_str().is_some_and(is_cpf_system))
+        .map(|entry| json!([entry["system"], entry["value"]]));
     own.chain((!person.cpf.is_empty()).then(|| json!(["cpf", person.cpf]))).collect()
 }
 
@@ -107,9 +107,9 @@ async fn free_id(
     let personal = all
         .iter()
         .take(1)
-        .chain(all.iter().filter(|write_one| write_one[0] == "cpf"))
-        .map(|write_one| label(program, write_one, None, 0));
-    let others = personal.chain(all.iter().map(|write_one| label(program, write_one, Some(person), 0)));
+        .chain(all.iter().filter(|entry| entry[0] == "cpf"))
+        .map(|entry| label(program, entry, None, 0));
+    let others = personal.chain(all.iter().map(|entry| label(program, entry, Some(person), 0)));
     let labels = Vec::from_iter(others.filter(|other| *other != own).chain([own.clone()]));
     let ids = program.client.patient_ids(&labels, LINEARIZABLE).await?;
     match try_join_all(ids.iter().map(|id| program.find("Patient", *id))).await {
@@ -127,11 +127,10 @@ fn own_identifier(sent: &SubmittedResource, person: &v1::Demographics, asked: &v
         return Some(json!(["cpf", person.cpf]));
     }
     let (token, identifiers) = (asked.identifier.as_ref()?, sent.members.get("identifier"));
-    let has_system = |write_one: &Value| {
-        token.system.as_deref().is_none_or(|system| system == write_one["system"].as_str().unwrap_or_default())
+    let has_system = |entry: &Value| {
+        token.system.as_deref().is_none_or(|system| system == entry["system"].as_str().unwrap_or_default())
     };
-    let found =
-        identifiers.as_array()?.iter().find(|write_one| write_one["value"] == token.value && has_system(write_one))?;
+    let found = identifiers.as_array()?.iter().find(|entry| entry["value"] == token.value && has_system(entry))?;
     Some(json!([found["system"], found["value"]]))
 }
 

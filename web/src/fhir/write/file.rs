@@ -81,7 +81,7 @@ fn check_repetition(
     let file =
         data.map(|data| describe(&sent.members, &sent.members.get("content")[0]["attachment"], data)).transpose()?;
     let resent = Content::File(v1::Image { document: sent.members.json().into(), ..stored.clone() });
-    let [kept, wanted] = [current, &resent].map(|write_one| served::members(sent.kind.name, write_one));
+    let [kept, wanted] = [current, &resent].map(|item| served::members(sent.kind.name, item));
     let reads_so = kept.names().chain(wanted.names()).all(|name| kept.get(name) == wanted.get(name));
     let is_same = match file {
         // A file has no stored resource if it came without FHIR, or before format level 7.
@@ -101,7 +101,7 @@ fn check_repetition(
 /// Checks that each replaced report is a file of this chart, because staff must see it marked as replaced.
 async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Result<(), Issue> {
     let relations = sent.get("relatesTo");
-    let replaced = relations.as_array().into_iter().flatten().filter(|write_one| write_one["code"] == "replaces");
+    let replaced = relations.as_array().into_iter().flatten().filter(|item| item["code"] == "replaces");
     for (nth, relation) in replaced.enumerate() {
         let unknown = || {
             Issue::new(

@@ -1,7 +1,7 @@
 //! FHIR create and update interactions.
 //!
 //! ```text
-//! Sent ─► Target: which id, and what is stored there ─► Change: the writes, and what they leave ─► version check ─► node
+//! SubmittedResource ─► WriteTarget: the id and its stored object ─► WritePlan ─► version check ─► node
 //! ```
 //! A change that needs no writes is a retry. It needs no version, so a PUT may be retried after an unknown outcome.
 
@@ -184,7 +184,7 @@ impl WriteTarget {
 
 impl PlanInputs<'_> {
     async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, Issue> {
-        match self.new_patients.iter().find(|write_one| write_one.id == patient.to_wire()) {
+        match self.new_patients.iter().find(|new_patient| new_patient.id == patient.to_wire()) {
             Some(newcomer) => Ok(newcomer.unit_id.clone()),
             None => self.program.unit_of_chart(patient).await,
         }

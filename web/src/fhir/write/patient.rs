@@ -73,14 +73,13 @@ fn list(members: &Members, name: &str) -> Vec<Value> {
 /// Refuses values that no search could find again.
 fn check_values(sent: &Members, submitted: &Patient) -> Result<(), Issue> {
     let identifiers = list(sent, "identifier");
-    let value = |write_one: &Value| write_one["value"].as_str().unwrap_or_default().to_owned();
-    if identifiers.len() > IDENTIFIERS_MAX
-        || identifiers.iter().any(|write_one| value(write_one).len() > IDENTIFIER_BYTES_MAX)
+    let value = |entry: &Value| entry["value"].as_str().unwrap_or_default().to_owned();
+    if identifiers.len() > IDENTIFIERS_MAX || identifiers.iter().any(|entry| value(entry).len() > IDENTIFIER_BYTES_MAX)
     {
         let what = format!("a patient has at most {IDENTIFIERS_MAX} identifiers of {IDENTIFIER_BYTES_MAX} bytes");
         return Err(Issue::new(422, what, "put the others into an extension"));
     }
-    let mut cpfs = identifiers.iter().filter(|write_one| write_one["system"].as_str().is_some_and(is_cpf_system));
+    let mut cpfs = identifiers.iter().filter(|entry| entry["system"].as_str().is_some_and(is_cpf_system));
     if cpfs.any(|cpf| value(cpf).replace(['.', '-', ' '], "") != submitted.cpf) {
         return Err(Issue::new(
             400,

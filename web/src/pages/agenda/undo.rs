@@ -65,7 +65,7 @@ pub(crate) async fn bookings(req: &StaffRequest, steps: &[UndoStep]) -> Result<S
         return Err(refusals.into_iter().next().map_or_else(Problem::not_found, |(_, problem)| problem));
     };
     let slot = now.slot.clone().unwrap_or_default();
-    let state = words::state(now.state()).0;
+    let state = words::state_label(now.state());
     let outcome = if done.len() > 1 { format!("{state}: {} sessões", done.len()) } else { state.to_owned() };
     let redo = done.iter().map(|(step, now)| UndoStep {
         booking: step.booking.clone(),
@@ -101,7 +101,7 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     if found.now.version != step.seen_version {
         return if is_repetition(req, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
     }
-    if step.to == 0 {
+    if step.to == UndoStep::BEFORE_CREATION {
         let state = v1::AppointmentState::Cancelled.into();
         let (appointment_id, reason) = (step.booking.clone(), REASON.to_owned());
         let request = v1::ChangeAppointmentStateRequest {

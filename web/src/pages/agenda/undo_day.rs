@@ -162,7 +162,7 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
             .is_some_and(|found| found.slots().iter().any(|slot| during.contains(&slot.start_ms)))
     };
     let of_day = lasts.iter().filter_map(|(last, author)| match here(last) {
-        Some(booking) => Some((last, author, words::state(booking.state()).0)),
+        Some(booking) => Some((last, author, words::state_label(booking.state()))),
         None => has_left(last).then_some((last, author, "Foi para outro dia")),
     });
     let of_day: Vec<_> = of_day.take(LATEST_MAX).collect();
@@ -207,7 +207,7 @@ impl PlanItem {
         let described = |booking: &Option<v1::Appointment>| {
             let booking = booking.clone().unwrap_or_default();
             let place = booking_history::place(req, directory, &booking.slot.clone().unwrap_or_default());
-            booking_history::join_parts(&[&place, words::state(booking.state()).0])
+            booking_history::join_parts(&[&place, words::state_label(booking.state())])
         };
         let (now, then) = (described(&item.now), described(&item.then));
         let outcome = match item.action() {

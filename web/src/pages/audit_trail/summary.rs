@@ -32,7 +32,7 @@ pub(super) struct DaySummary {
 pub(super) struct ActorSummary {
     pub(super) actor: String,
     pub(super) name: String,
-    /// The weight of the line's most significant access.
+    /// The category of the line's most significant access.
     pub(super) weight: AccessCategory,
     is_program: bool,
     roles: BTreeSet<String>,

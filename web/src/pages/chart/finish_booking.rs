@@ -50,7 +50,7 @@ async fn close(req: &StaffRequest) -> Result<Receipt, Problem> {
         }
         Booked => &[Arrived, Closed],
         Arrived => &[Closed],
-        state => return Err(Problem::invalid(&format!("O agendamento está como “{}”.", words::state(state).0))),
+        state => return Err(Problem::invalid(&format!("O agendamento está como “{}”.", words::state_label(state)))),
     };
     let mut version = booking.version;
     for &state in steps {
@@ -64,7 +64,7 @@ async fn close(req: &StaffRequest) -> Result<Receipt, Problem> {
     }
     let back = UndoStep { booking: id.clone(), seen_version: version, to: booking.version };
     Ok(Receipt {
-        action: words::state(Closed).0,
+        action: words::state_label(Closed),
         booking: id,
         detail: booking_history::time(req, &slot),
         undo: (!steps.is_empty()).then(|| Undo::Bookings(vec![back])),

@@ -49,7 +49,7 @@ use tokio::sync::OwnedSemaphorePermit;
 const HOME: &str = "/privacidade";
 /// A tab's URL and caption.
 type Tab = (&'static str, &'static str);
-/// A group opens at its first tab.
+/// Each group's caption and tabs. A group opens at its first tab.
 const GROUPS: [(&str, &[Tab]); 5] = [
     ("Resumo", &[(HOME, "Resumo")]),
     ("Pedidos de pacientes", &[(retention::patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
@@ -163,7 +163,7 @@ async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Resul
     change(req, write).await
 }
 
-/// Evidence needs a linearizable read. A unit that is cut off reads locally, and [`proof`] then offers no signed files.
+/// Evidence needs a linearizable read. A unit that is cut off reads locally, and the page then offers no signed files.
 fn freshest_read(req: &StaffRequest) -> Option<v1::ReadOptions> {
     Some(if req.works_fully() { LINEARIZABLE } else { LOCAL })
 }

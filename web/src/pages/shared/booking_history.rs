@@ -20,7 +20,7 @@ pub(crate) struct BookingHistory {
 pub(crate) struct VersionRow {
     pub(crate) version: u32,
     pub(crate) author: String,
-    pub(crate) describe_change: &'static str,
+    pub(crate) action: &'static str,
     pub(crate) moment: String,
     pub(crate) summary: String,
     pub(crate) reason: String,
@@ -72,7 +72,7 @@ impl BookingHistory {
             VersionRow {
                 version: version.version,
                 author: author(version).to_owned(),
-                describe_change: describe_change(version, self.earlier.get(at)),
+                action: describe_change(version, self.earlier.get(at)),
                 moment: req.zone.moment(version.at_ms),
                 differs_from_now: summary != now,
                 is_provisional: is_provisional(version.version),
@@ -115,7 +115,7 @@ fn describe_change(version: &v1::AppointmentVersion, before: Option<&v1::Appoint
 pub(crate) fn summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
     let place = place(req, directory, &version.slot.clone().unwrap_or_default());
     let state =
-        if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state(version.state()).0 };
+        if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state_label(version.state()) };
     let encaixe = if version.encaixe { words::encaixe(version.is_imported_encaixe) } else { "" };
     join_parts(&[&place, &version.service, state, encaixe])
 }

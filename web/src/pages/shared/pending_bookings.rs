@@ -29,7 +29,7 @@ pub(crate) async fn bookings(req: &StaffRequest, is_wanted: impl Fn(&Bytes, &v1:
         let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
         let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
         let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), booking_history::time(req, slot));
-        Some(PendingBooking { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
+        Some(PendingBooking { address, patient: content.patient_name, time, state: words::state_label(wanted.state()) })
     });
     undecided.collect()
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 pub(crate) type Route = MethodRouter<Arc<App>>;
 
-/// The extractor that a page's handler takes, such as a [`crate::visit::StaffRequest`].
+/// The extractor that a page's handler takes, such as a [`crate::session::staff_request::StaffRequest`].
 pub(crate) trait Input: FromRequest<Arc<App>> + Send + 'static {}
 
 impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}

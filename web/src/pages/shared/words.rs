@@ -31,6 +31,11 @@ pub(crate) const fn state(state: AppointmentState) -> (&'static str, &'static st
     }
 }
 
+pub(crate) const fn state_label(booking_state: AppointmentState) -> &'static str {
+    let (label, _class) = state(booking_state);
+    label
+}
+
 pub(crate) const fn encaixe(is_imported: bool) -> &'static str {
     if is_imported { "Encaixe (importado)" } else { "Encaixe" }
 }

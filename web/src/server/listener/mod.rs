@@ -60,6 +60,7 @@ pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
         .with_context(|| format!("{address} cannot be opened: choose another --http or --https"))
 }
 
+/// Accepts connections, each in its own task, with TLS if `certificate` is given. Never returns.
 pub(crate) async fn serve(
     listener: &TcpListener,
     mut certificate: Option<Certificate>,
@@ -73,38 +74,42 @@ pub(crate) async fn serve(
             sleep(Duration::from_millis(100)).await;
             continue;
         };
-        let (Ok(own), Ok(())) = (stream.local_addr(), stream.set_nodelay(true)) else { continue };
-        let (peer, (requests, used)) = (networks.peer(address.ip(), own.ip()), watch::channel(Instant::now()));
-        let (tls, router) = (certificate.as_mut().map(Certificate::acceptor), router.clone());
+        let (Ok(local_address), Ok(())) = (stream.local_addr(), stream.set_nodelay(true)) else { continue };
+        let peer = networks.peer(address.ip(), local_address.ip());
+        let port = RemotePort(address.port());
+        let (request_times, last_request) = watch::channel(Instant::now());
+        let tls = certificate.as_mut().map(Certificate::acceptor);
+        let router = router.clone();
         let task = tokio::spawn(async move {
             match tls {
-                None => handle_browser_connection(stream, (peer, RemotePort(address.port())), requests, router).await,
+                None => handle_browser_connection(stream, peer, port, request_times, router).await,
                 Some(tls) => {
                     if let Ok(Ok(stream)) = timeout(HEAD_TIME_MAX, tls.accept(stream)).await {
-                        handle_browser_connection(stream, (peer, RemotePort(address.port())), requests, router).await;
+                        handle_browser_connection(stream, peer, port, request_times, router).await;
                     }
                 }
             }
         });
-        let seats = match peer.side {
+        let limiter = match peer.side {
             NetworkSide::Inside | NetworkSide::Router => &mut inside,
             NetworkSide::Proxy => &mut proxy,
             NetworkSide::Outside => &mut outside,
         };
-        seats.add(TrackedConnection { source: peer.rate_limit_key(), used, task }).await;
+        limiter.add(TrackedConnection { source: peer.rate_limit_key(), used: last_request, task }).await;
     }
 }
 
-/// Serves one connection. `requests` receives the time of each request.
+/// Serves one connection. `request_times` receives the time of each request.
 async fn handle_browser_connection(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    (peer, port): (Peer, RemotePort),
-    requests: watch::Sender<Instant>,
+    peer: Peer,
+    port: RemotePort,
+    request_times: watch::Sender<Instant>,
     router: Router,
 ) {
-    let mut used = requests.subscribe();
+    let mut last_request = request_times.subscribe();
     let service = tower::service_fn(move |mut request: axum::http::Request<_>| {
-        requests.send_replace(Instant::now());
+        request_times.send_replace(Instant::now());
         request.extensions_mut().insert(peer);
         request.extensions_mut().insert(port);
         let post = (!request.method().is_safe()).then(|| POSTS_IN_FLIGHT.subscribe());
@@ -119,9 +124,9 @@ async fn handle_browser_connection(
     // Time out the first request here: the builder's timeout starts only once it knows the protocol, and HTTP/2 has none.
     tokio::select! {
         _ = connection.as_mut() => return,
-        first = timeout(HEAD_TIME_MAX, used.changed()) => if first.is_err() { return },
+        first = timeout(HEAD_TIME_MAX, last_request.changed()) => if first.is_err() { return },
     }
-    let until_idle = async { while matches!(timeout(IDLE_MAX, used.changed()).await, Ok(Ok(()))) {} };
+    let until_idle = async { while matches!(timeout(IDLE_MAX, last_request.changed()).await, Ok(Ok(()))) {} };
     tokio::select! {
         _ = connection.as_mut() => return,
         _ = timeout(LIFETIME, until_idle) => connection.as_mut().graceful_shutdown(),

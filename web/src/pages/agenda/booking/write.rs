@@ -1,6 +1,7 @@
-//! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
+//! The writes behind a booking's page: booking one session or a series, and changing an existing booking.
+//! Each returns the URL of the agenda, which then shows a receipt.
 
-use super::series::BookingSeries;
+use super::series::{BookingSeries, SeriesSession};
 use super::vacancy::{BookingSubject, typed_slot, with_room};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day, undo};
@@ -18,42 +19,89 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 use plantao_text::code;
 
-/// Makes the change that the pressed button asks for, and returns the next URL.
+/// The version that the cluster gives to a new booking.
+const FIRST_VERSION: u32 = 1;
+
+/// Books each session whose time is free. A single booking is a series of one session.
+/// The bookings' ids derive from the form's id, so a resubmission books nothing twice.
+pub(super) async fn book(req: &StaffRequest, series: &BookingSeries) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    crate::pages::patients::death::check_booking(req).await?;
+    let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
+    let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
+    let mut booked = Vec::new();
+    let mut undo_steps = Vec::new();
+    let mut conflicts = Vec::new();
+    for session in &series.sessions {
+        let SeriesSession { id, slot, .. } = session;
+        if session.is_skipped {
+            conflicts.push((slot, Problem::new(StatusCode::CONFLICT, &session.conflict, occupancy::OTHER_TIME)));
+            continue;
+        }
+        let request = v1::BookRequest {
+            header: None,
+            appointment_id: id.clone(),
+            patient_id: fields.id("paciente")?,
+            slot: Some(slot.clone()),
+            encaixe_reason: if session.is_encaixe { fields.get("encaixe").to_owned() } else { String::new() },
+            document: document.clone(),
+        };
+        match req.client.book(request).await {
+            Ok(written) => {
+                let Written { version, is_provisional, changed, .. } = req.note_write(written);
+                if !changed && booked.is_empty() {
+                    check_repetition(req, id, &document).await?;
+                }
+                // A resubmission returns the current version, but the undo must not cancel a booking that was changed since.
+                // Provisional versions have their own numbering.
+                let seen_version = if is_provisional { version } else { FIRST_VERSION };
+                undo_steps.push(UndoStep { booking: id.clone(), seen_version, to: UndoStep::BEFORE_CREATION });
+                booked.push(session);
+            }
+            Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => {
+                conflicts.push((slot, occupancy::explain_error(req, error, slot.start_ms..slot.end_ms).await));
+            }
+            Err(error) if booked.is_empty() => return Err(error.into()),
+            Err(error) => return Err(interrupted(booked.len(), &error)),
+        }
+    }
+    let Some(first) = booked.first() else {
+        return Err(conflicts.into_iter().next().map_or_else(|| Problem::field("vezes"), |(_, problem)| problem));
+    };
+    let receipt = Receipt {
+        action: "Agendado",
+        booking: first.id.clone(),
+        detail: booking_history::time(req, &first.slot) + describe_series(req, series, &booked).as_str(),
+        caveat: describe_conflicts(req, &conflicts),
+        undo: Some(Undo::Bookings(undo_steps)),
+        ..Receipt::default()
+    };
+    AgendaView::of(fields, req.zone.day(first.slot.start_ms)).confirm(req, receipt)
+}
+
+/// Makes the change that the pressed button asks for: an undo, a new state, an amendment or a new time. Returns the next URL.
 pub(super) async fn change(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let (appointment_id, seen_version) = (fields.id("id")?, fields.parsed("versao")?);
+    let id = fields.id("id")?;
+    let seen_version = fields.parsed("versao")?;
     if fields.has("voltar") {
-        let step = UndoStep { booking: appointment_id, seen_version, to: fields.parsed("voltar")? };
+        let step = UndoStep { booking: id, seen_version, to: fields.parsed("voltar")? };
         return undo::bookings(req, &[step]).await;
     }
-    let request =
-        v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: appointment_id.clone(), content: false };
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let v1::Appointment { slot, patient_id, .. } =
         req.client.get_appointment(request).await?.appointment.unwrap_or_default();
     let mut slot = slot.unwrap_or_default();
-    let id = appointment_id.clone();
-    let (action, written) = if fields.has("passo") {
-        let state = fields.parsed("passo")?;
-        let reason = fields.get("motivo").to_owned();
-        let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
-        (words::state(request.state()).0, req.client.change_appointment_state(request).await)
+
+    let ChangeAttempt { action, result } = if fields.has("passo") {
+        change_state(req, id.clone(), seen_version).await?
     } else if let Some((action, amendment)) = amendment(req) {
-        let request =
-            v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
-        (action, req.client.amend_appointment(request).await)
+        ChangeAttempt { action, result: amend(req, id.clone(), seen_version, amendment).await }
     } else {
-        let day: Date = fields.parsed("dia")?;
-        if day != req.zone.day(slot.start_ms) {
-            odd_day::check(req, day)?;
-        }
-        slot =
-            with_room(req, typed_slot(req, day)?, &BookingSubject { patient: patient_id, moved: id.clone() }).await?;
-        let slot = Some(slot.clone());
-        let encaixe_reason = fields.get("encaixe").to_owned();
-        let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
-        ("Remarcado", req.client.move_appointment(request).await)
+        slot = new_slot_from_form(req, &slot, &BookingSubject { patient: patient_id, moved: id.clone() }).await?;
+        reschedule(req, id.clone(), seen_version, slot.clone()).await
     };
-    let (version, changed) = match written.map(|written| req.note_write(written)) {
+    let (version, changed) = match result.map(|written| req.note_write(written)) {
         Ok(written) => (written.version, written.changed),
         Err(error)
             if error.code() == Some(code::STALE_VERSION)
@@ -73,19 +121,65 @@ pub(super) async fn change(req: &StaffRequest) -> Result<String, Problem> {
     AgendaView::of(fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
 }
 
+/// A change that was sent to the cluster.
+struct ChangeAttempt {
+    /// The word with which the receipt reports the change.
+    action: &'static str,
+    result: Result<Written, Error>,
+}
+
+async fn change_state(req: &StaffRequest, appointment_id: Bytes, seen_version: u32) -> Result<ChangeAttempt, Problem> {
+    let state = req.http.fields.parsed("passo")?;
+    let reason = req.http.fields.get("motivo").to_owned();
+    let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
+    let action = words::state_label(request.state());
+    Ok(ChangeAttempt { action, result: req.client.change_appointment_state(request).await })
+}
+
+async fn amend(
+    req: &StaffRequest,
+    appointment_id: Bytes,
+    seen_version: u32,
+    amendment: Amendment,
+) -> Result<Written, Error> {
+    let request =
+        v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
+    req.client.amend_appointment(request).await
+}
+
+async fn reschedule(req: &StaffRequest, appointment_id: Bytes, seen_version: u32, slot: v1::Slot) -> ChangeAttempt {
+    let encaixe_reason = req.http.fields.get("encaixe").to_owned();
+    let request =
+        v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot: Some(slot), encaixe_reason };
+    ChangeAttempt { action: "Remarcado", result: req.client.move_appointment(request).await }
+}
+
+/// Returns the slot to which the form moves the booking. An unusual day needs a confirmation only if the day changes.
+async fn new_slot_from_form(
+    req: &StaffRequest,
+    current: &v1::Slot,
+    subject: &BookingSubject,
+) -> Result<v1::Slot, Problem> {
+    let day: Date = req.http.fields.parsed("dia")?;
+    if day != req.zone.day(current.start_ms) {
+        odd_day::check(req, day)?;
+    }
+    with_room(req, typed_slot(req, day)?, subject).await
+}
+
 /// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
 async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
     req.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-    let Ok(Some(now)) = req.client.get_appointment(request).await.map(|found| found.appointment) else {
+    let Ok(Some(current)) = req.client.get_appointment(request).await.map(|response| response.appointment) else {
         return false;
     };
     let fields = &req.http.fields;
-    let is_as_asked = match fields.parsed::<i32>("passo") {
-        Ok(state) => now.state == state,
-        Err(_) => amendment(req).is_none() && now.slot.as_ref() == Some(slot),
+    let matches_form = match fields.parsed::<i32>("passo") {
+        Ok(state) => current.state == state,
+        Err(_) => amendment(req).is_none() && current.slot.as_ref() == Some(slot),
     };
-    is_as_asked && seen_version.checked_add(1) == Some(now.version)
+    matches_form && seen_version.checked_add(1) == Some(current.version)
 }
 
 fn amendment(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
@@ -98,77 +192,6 @@ fn amendment(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
     }
 }
 
-/// Books each session whose time is free. Ids derive from the form's id, so a resubmission books nothing twice.
-pub(super) async fn book(req: &StaffRequest, series: &BookingSeries) -> Result<String, Problem> {
-    let fields = &req.http.fields;
-    crate::pages::patients::death::check_booking(req).await?;
-    let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
-    let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
-    let mut booked = Vec::new();
-    let mut steps = Vec::new();
-    let mut taken = Vec::new();
-    let date = |slot: &v1::Slot| req.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
-    for session in &series.sessions {
-        let (id, slot) = (session.id.clone(), session.slot.clone());
-        if session.is_skipped {
-            taken.push((Problem::new(StatusCode::CONFLICT, &session.conflict, occupancy::OTHER_TIME), slot));
-            continue;
-        }
-        let request = v1::BookRequest {
-            header: None,
-            appointment_id: id.clone(),
-            patient_id: fields.id("paciente")?,
-            slot: Some(slot.clone()),
-            encaixe_reason: if session.is_encaixe { fields.get("encaixe").to_owned() } else { String::new() },
-            document: document.clone(),
-        };
-        match req.client.book(request).await {
-            Ok(written) => {
-                let Written { version, is_provisional, changed, .. } = req.note_write(written);
-                if !changed && booked.is_empty() {
-                    check_repetition(req, &id, &document).await?;
-                }
-                steps.push(UndoStep {
-                    booking: id.clone(),
-                    seen_version: if is_provisional { version } else { 1 },
-                    to: 0,
-                });
-                booked.push((id, slot));
-            }
-            Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => {
-                taken.push((occupancy::explain_error(req, error, slot.start_ms..slot.end_ms).await, slot))
-            }
-            Err(error) if booked.is_empty() => return Err(error.into()),
-            Err(error) => return Err(interrupted(booked.len(), &error)),
-        }
-    }
-    let Some((first_id, first)) = booked.first() else {
-        return Err(taken.into_iter().next().map_or_else(|| Problem::field("vezes"), |(problem, _)| problem));
-    };
-    let mut receipt = Receipt {
-        action: "Agendado",
-        booking: first_id.clone(),
-        detail: booking_history::time(req, first),
-        undo: Some(Undo::Bookings(steps)),
-        ..Receipt::default()
-    };
-    match (series.sessions.as_slice(), booked.last()) {
-        ([_, _, ..], Some((_, last))) => {
-            let wanted = if taken.is_empty() { String::new() } else { format!(" de {}", series.sessions.len()) };
-            receipt.detail += &format!(" · {}{wanted} sessões, até {}", booked.len(), date(last));
-        }
-        ([only], _) if !fields.has("sala") => receipt.detail += &format!(" · {}", only.room),
-        _ => {}
-    }
-    if !taken.is_empty() {
-        // A receipt names no patient.
-        let cause = |problem: &Problem| problem.what.split(" neste horário").next().unwrap_or_default().to_lowercase();
-        let dates = Vec::from_iter(taken.iter().map(|(problem, slot)| format!("{} ({})", date(slot), cause(problem))));
-        receipt.caveat = format!("Sem agendamento: {}.", dates.join(", "));
-    }
-    AgendaView::of(fields, req.zone.day(first.start_ms)).confirm(req, receipt)
-}
-
 /// Checks that a resubmitted form has the same service. The service is encrypted, so the rules would treat any form as a retry.
 async fn check_repetition(req: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
     req.catch_up().await;
@@ -177,11 +200,39 @@ async fn check_repetition(req: &StaffRequest, id: &Bytes, document: &Bytes) -> R
     if stored.document == document { Ok(()) } else { Err(Problem::id_in_use()) }
 }
 
-fn interrupted(booked: usize, error: &Error) -> Problem {
+fn interrupted(booked_count: usize, error: &Error) -> Problem {
     let problem = Problem::new(
         StatusCode::SERVICE_UNAVAILABLE,
-        &format!("A repetição parou no meio. Sessões já agendadas: {booked}"),
+        &format!("A repetição parou no meio. Sessões já agendadas: {booked_count}"),
         "Clique de novo em Agendar para continuar. Nenhuma sessão é agendada duas vezes.",
     );
     Problem { code: error.code(), ..problem }
+}
+
+/// Returns the receipt's text after the first session's time: the extent of a series, or the room that was chosen automatically.
+fn describe_series(req: &StaffRequest, series: &BookingSeries, booked: &[&SeriesSession]) -> String {
+    let planned_count = series.sessions.len();
+    match booked {
+        [.., last] if planned_count > 1 => {
+            let of_planned = if booked.len() == planned_count { String::new() } else { format!(" de {planned_count}") };
+            format!(" · {}{of_planned} sessões, até {}", booked.len(), format_day(req, &last.slot))
+        }
+        [only] if !req.http.fields.has("sala") => format!(" · {}", only.room),
+        _ => String::new(),
+    }
+}
+
+/// Lists the days that were not booked, each with its cause. Empty if there are none.
+fn describe_conflicts(req: &StaffRequest, conflicts: &[(&v1::Slot, Problem)]) -> String {
+    if conflicts.is_empty() {
+        return String::new();
+    }
+    // A receipt names no patient, and a conflict's message names the slot's holder after these words.
+    let cause = |problem: &Problem| problem.what.split(" neste horário").next().unwrap_or_default().to_lowercase();
+    let days = conflicts.iter().map(|(slot, problem)| format!("{} ({})", format_day(req, slot), cause(problem)));
+    format!("Sem agendamento: {}.", Vec::from_iter(days).join(", "))
+}
+
+fn format_day(req: &StaffRequest, slot: &v1::Slot) -> String {
+    req.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string()
 }

@@ -148,7 +148,7 @@ fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slo
 }
 
 fn own_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Directory) -> ConflictSide {
-    let state = if wanted.state() == Booked { "" } else { words::state(wanted.state()).0 };
+    let state = if wanted.state() == Booked { "" } else { words::state_label(wanted.state()) };
     let details = match case.content.current {
         Some(_) => vec![describe_booking(case.req, wanted, names), case.signature("alterado")],
         None => vec![booking_history::join_parts(&[&wanted.service, state, &case.signature("marcado")])],
@@ -185,7 +185,7 @@ fn current_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Direc
 fn describe_booking(req: &StaffRequest, booking: &v1::Appointment, names: &Directory) -> String {
     let place = booking_history::place(req, names, &booking.slot.clone().unwrap_or_default());
     let state =
-        if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state(booking.state()).0 };
+        if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state_label(booking.state()) };
     booking_history::join_parts(&[&place, &booking.service, state])
 }
 

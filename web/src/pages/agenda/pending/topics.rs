@@ -304,7 +304,7 @@ fn record_side(case: &PendingCase<'_>, found: v1::GetRecordResponse) -> Option<C
 }
 
 /// Describes one request's text or action. Like the other side, the text omits the record's own time, `authored_ms`.
-/// `turn` is the description of a withdrawal or a reinstatement.
+/// `status_change` is the description of a withdrawal or a reinstatement.
 fn describe_step(case: &PendingCase<'_>, step: &v1::PendingStep, authored_ms: i64, status_change: &str) -> String {
     let text = match step.action() {
         PendingAction::WithdrawRecord => status_change.to_owned(),

@@ -40,7 +40,7 @@ struct IncidentPage<'a> {
     is_officer: bool,
 }
 
-/// An option of a form.
+/// One option of a select or of a group of checkboxes.
 struct Choice {
     value: String,
     caption: String,
