@@ -228,7 +228,7 @@ fn appointment(stored: &v1::Appointment) -> Members {
 fn record(kind: &str, stored: &v1::ChartRecord) -> Members {
     let head = stored.head.clone().unwrap_or_default();
     let row = Record { patient: id(&head.patient_id), kind: &head.kind, authored_ms: head.authored_ms };
-    let write = if kind == head.kind { super::record } else { super::record_as_attachment };
+    let write = if kind == head.kind { super::record } else { super::record::record_as_attachment };
     Members::parse(write(&id(&head.id).to_string(), &row, &stored.document).as_bytes())
 }
 

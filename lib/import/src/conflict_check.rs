@@ -81,7 +81,7 @@ pub async fn submit_conflicting(cluster: &Cluster, file: &Path) -> io::Result<Co
     submit_conflicting_for_source(cluster, file, None).await
 }
 
-/// As [`submit_conflicting`], for bookings of the source `source` ([`super::Importer::of_source`]).
+/// As [`submit_conflicting`], for bookings of the source `source` ([`super::Importer::with_source`]).
 ///
 /// # Errors
 /// When the file cannot be read.

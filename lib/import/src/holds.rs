@@ -54,7 +54,7 @@ pub(super) struct HeldItems {
 }
 
 impl SourceLabels {
-    /// Builds a marker's label. `what` must stay the same when the source is corrected.
+    /// Builds a marker's label. `identity_parts` must stay the same when the source is corrected.
     pub(super) fn marker(&self, kind: &str, what: &[&[u8]]) -> String {
         self.qualify(&content_label(kind, what))
     }

@@ -221,12 +221,12 @@ impl Importer {
         self
     }
 
-    /// Returns the corrections from this source's earlier imports. Open an export with them: see [`Corrections::over`].
+    /// Returns the corrections from this source's earlier imports. Open an export with them: see [`Corrections::layer_over`].
     ///
     /// # Errors
     /// The cluster does not respond. An import without the corrections could misread a table.
     pub fn remembered_corrections(&self) -> BoxFuture<'_, Result<Corrections, plantao_client::error::Error>> {
-        Box::pin(source::history::corrections(&self.cluster, &self.options))
+        Box::pin(source::history::fetch_corrections(&self.cluster, &self.options))
     }
 
     /// Imports a folder, a file or an archive.

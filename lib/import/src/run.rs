@@ -140,9 +140,9 @@ impl<'a> ImportRun<'a> {
         Box::pin(self.load_directory()).await?;
         Box::pin(self.survey_patients()).await?;
         Box::pin(self.survey_phones()).await?;
-        Box::pin(self.units()).await?;
-        Box::pin(self.practitioners()).await?;
-        Box::pin(self.rooms()).await?;
+        Box::pin(self.import_units()).await?;
+        Box::pin(self.import_practitioners()).await?;
+        Box::pin(self.import_rooms()).await?;
         Box::pin(self.apply_carried(Stage::BeforePatients)).await?;
         Box::pin(self.import_patients()).await?;
         Box::pin(self.survey_possible_names()).await
@@ -181,7 +181,7 @@ impl<'a> ImportRun<'a> {
         Ok(items.map(|items| items.into_iter().map(|(place, item, _)| (place, item)).collect()))
     }
 
-    /// Like [`Self::next`], but keeps each item's doubt, for the phase whose items may need confirmation.
+    /// Like [`Self::next_items`], but keeps each item's doubt, for the phase whose items may need confirmation.
     pub(super) async fn next_with_doubts(
         &mut self,
         batches: &mut BatchReader,

@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 /// The most ids that a node returns for one count.
 const IDS_MAX: usize = 20;
 
-/// Whether to write.
+/// Whether an undo writes its changes, or only counts them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UndoMode {
     /// Only count what would happen.

@@ -72,7 +72,7 @@ pub fn export(sources: &Files) -> io::Result<Files> {
     for language in [PORTUGUESE, ENGLISH] {
         site.insert(
             language.printable.into(),
-            document(&language, language.emergency, &printable(sources, &language, &embed)?).into(),
+            document(&language, language.emergency, &render_printable(sources, &language, &embed)?).into(),
         );
     }
     Ok(site)
@@ -107,7 +107,11 @@ fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> Strin
 }
 
 /// The file links only to itself, so that it works alone on a USB drive. `diagram` gives the address of an SVG file.
-fn printable(sources: &Files, language: &Language, diagram: &dyn Fn(&str) -> Option<String>) -> io::Result<String> {
+fn render_printable(
+    sources: &Files,
+    language: &Language,
+    diagram: &dyn Fn(&str) -> Option<String>,
+) -> io::Result<String> {
     let Language { contents, emergency, .. } = language;
     let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
     let part = part.ok_or_else(|| io::Error::other(format!("{contents} has no part \"{emergency}\"")))?;

@@ -10,7 +10,7 @@ pub(crate) fn body(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Op
     for (at, mut event) in events.iter().cloned().enumerate() {
         match &mut event {
             Event::Start(Tag::Heading { id, .. }) => {
-                let anchor = unique_anchor(&heading(events[at..].iter().cloned()), &mut uses);
+                let anchor = unique_anchor(&heading_text(events[at..].iter().cloned()), &mut uses);
                 *id = Some(format!("{id_prefix}{anchor}").into());
             }
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
@@ -43,7 +43,7 @@ pub(crate) fn sections(markdown: &str) -> Vec<Section> {
     while let Some(event) = events.next() {
         let piece = match &event {
             Event::Start(Tag::Heading { .. }) => {
-                let heading = heading(&mut events);
+                let heading = heading_text(&mut events);
                 sections.push(Section { anchor: unique_anchor(&heading, &mut uses), heading, text: String::new() });
                 continue;
             }
@@ -63,7 +63,7 @@ pub(crate) fn sections(markdown: &str) -> Vec<Section> {
 
 /// The first heading, escaped for HTML.
 pub(crate) fn title(markdown: &str) -> String {
-    to_html(vec![Event::Text(heading(Parser::new(markdown)).into())])
+    to_html(vec![Event::Text(heading_text(Parser::new(markdown)).into())])
 }
 
 /// The target of each link, in order.
@@ -81,7 +81,7 @@ fn to_html(events: Vec<Event<'_>>) -> String {
     out
 }
 
-fn heading<'a>(events: impl Iterator<Item = Event<'a>>) -> String {
+fn heading_text<'a>(events: impl Iterator<Item = Event<'a>>) -> String {
     let mut heading = String::new();
     for event in events.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_)))) {
         if let Event::Text(text) | Event::Code(text) = event {
@@ -92,12 +92,12 @@ fn heading<'a>(events: impl Iterator<Item = Event<'a>>) -> String {
 }
 
 fn unique_anchor(heading: &str, uses: &mut BTreeMap<String, u32>) -> String {
-    let anchor = anchor(heading);
+    let anchor = github_anchor(heading);
     let earlier = *uses.entry(anchor.clone()).and_modify(|count| *count += 1).or_insert(0);
     if earlier == 0 { anchor } else { format!("{anchor}-{earlier}") }
 }
 
 /// GitHub's rule, so that the same link works in the repository.
-fn anchor(heading: &str) -> String {
+fn github_anchor(heading: &str) -> String {
     heading.to_lowercase().replace(' ', "-").replace(|c: char| !c.is_alphanumeric() && c != '-' && c != '_', "")
 }

@@ -68,7 +68,7 @@ type Alternatives<'a> = Vec<(&'a str, f32)>;
 
 impl SearchIndex {
     pub(crate) fn new(sources: &Files) -> Self {
-        let mut index = Self { entries: Vec::new(), postings: HashMap::new(), synonyms: synonyms() };
+        let mut index = Self { entries: Vec::new(), postings: HashMap::new(), synonyms: load_synonyms() };
         let internals = render::links(text(sources, INTERNALS).unwrap_or_default());
         for (page, path) in sources.keys().enumerate() {
             if let Some(stem) = path.strip_suffix(".md")
@@ -140,7 +140,7 @@ impl SearchIndex {
         let hit = |entry: &IndexedSection, is_for_staff| SearchHit {
             address: entry.address.clone(),
             title: entry.title.clone(),
-            excerpt: excerpt(&entry.text, &words),
+            excerpt: best_excerpt(&entry.text, &words),
             is_for_staff,
             is_best: best.as_ref() == Some(&entry.address),
         };
@@ -206,7 +206,7 @@ fn page_weight(path: &str) -> f32 {
     }
 }
 
-fn synonyms() -> Vec<(Vec<String>, Vec<String>)> {
+fn load_synonyms() -> Vec<(Vec<String>, Vec<String>)> {
     let lines = include_str!("synonyms.txt").lines().filter(|line| !line.starts_with('#'));
     lines
         .filter_map(|line| line.split_once('='))
@@ -224,7 +224,7 @@ fn code_addresses(typed: &[String]) -> Vec<String> {
     numbers.map(|number| format!("{CODES_PAGE}#plt-{number}")).collect()
 }
 
-fn excerpt(text: &str, words: &[Alternatives<'_>]) -> String {
+fn best_excerpt(text: &str, words: &[Alternatives<'_>]) -> String {
     let matches = |line: &str| {
         let found = terms(line);
         words.iter().filter(|word| word.iter().any(|(term, _)| found.iter().any(|one| one == term))).count()

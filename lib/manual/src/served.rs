@@ -1,7 +1,7 @@
 //! The manual for a server, which adds its own frame. Each request renders its page, and the first search builds the index.
 
 use crate::search::{SearchHit, SearchIndex};
-use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, printable, render, text};
+use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, render, render_printable, text};
 use std::sync::OnceLock;
 
 /// The pages, their pictures and their search. Paths are those of the static files, such as `equipe/agenda.html`.
@@ -53,7 +53,8 @@ impl Manual {
     /// The page at `path`, or the contents for an empty path. Its links start with `root`.
     pub fn page(&self, root: &str, path: &str) -> Option<Page> {
         if let Some(language) = [PORTUGUESE, ENGLISH].iter().find(|language| language.printable == path) {
-            let body_html = printable(&self.sources, language, &|diagram| Some(format!("{root}{diagram}"))).ok()?;
+            let body_html =
+                render_printable(&self.sources, language, &|diagram| Some(format!("{root}{diagram}"))).ok()?;
             return Some(Page { language: language.tag, title_html: language.emergency.into(), body_html });
         }
         let path: String =

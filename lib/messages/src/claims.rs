@@ -59,7 +59,7 @@ claims! {
 }
 
 impl Claim {
-    /// `None` for a claim of a later version.
+    /// Finds a claim by its name. Returns `None` for a claim of a later version.
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|claim| claim.name() == name)

@@ -1,6 +1,5 @@
 //! The texts that nodes write for the data protection officer: e-mails, terms of the inventory, and the drafts of an incident's
-//! notices.
-//! All of it is in Portuguese, and no e-mail names a person.
+//! notices. All of it is in Portuguese, and no e-mail names a person.
 
 /// The subject of an alert, and what happened.
 pub type AlertText = (&'static str, &'static str);
@@ -76,7 +75,7 @@ pub fn deadline(what: &str, day: &str, days_left: i32) -> String {
     }
 }
 
-/// Subject and body. A longer list than twenty lines is cut.
+/// Returns the subject and body of the e-mail with the officer's due duties. It lists at most twenty.
 pub fn reminder<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let list: String = lines.take(20).flat_map(|line| ["- ", line, "\n"]).collect();
     let body = format!(
@@ -100,7 +99,7 @@ pub const AUDIT_TRAIL_RETENTION: &str = "Sem prazo. Guarda códigos, e nenhum no
 /// How long other computers' backups are kept.
 pub const BACKUPS_RETENTION: &str = "Até a TI permitir a limpeza ou remover o computador, e mais 30 dias.";
 
-/// The English of one of the sentences about retention.
+/// Translates one of the sentences about retention into English.
 pub fn retention_in_english(sentence: &str, chart_years: u16) -> String {
     match sentence {
         STAFF_RETENTION => "No limit: the name stays in the audit trail after the person leaves.".to_owned(),
@@ -147,7 +146,7 @@ fn or_placeholder(text: &str, what: &str) -> String {
 }
 
 impl IncidentFacts {
-    /// The twelve items of Resolution CD/ANPD 15/2024, art. 6, § 2.
+    /// Drafts the notice to the ANPD, with the twelve items of Resolution CD/ANPD 15/2024, art. 6, § 2.
     pub fn regulator_draft(&self) -> String {
         let affected = self.affected.map(|[all, minors, elderly, unknown]| {
             format!("{all}, dos quais {minors} crianças ou adolescentes, {elderly} idosos e {unknown} sem data de nascimento.")
@@ -194,7 +193,7 @@ impl IncidentFacts {
         self.letter("Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n", &items)
     }
 
-    /// The seven items of art. 9. The officer's notes may name staff, so the patients get none of them.
+    /// Drafts the notice to patients, with the seven items of art. 9. It omits the officer's notes, which may name staff.
     pub fn patients_draft(&self) -> String {
         let opening = format!(
             "Aviso sobre os seus dados pessoais\n\n{} informa que houve um incidente de segurança que pode ter envolvido dados seus.\n",
@@ -215,7 +214,7 @@ impl IncidentFacts {
         self.letter(&opening, &items)
     }
 
-    /// Art. 9, § 4: that the patients were told on `day`, and by which means.
+    /// Drafts the declaration of art. 9, § 4: that the patients were notified on `day`, and by which means.
     pub fn declaration_draft(&self, day: &str, means: &str) -> String {
         let opening = format!(
             "Declaração de comunicação aos titulares (Resolução CD/ANPD nº 15/2024, art. 9º, § 4º)\n\n\

@@ -22,7 +22,7 @@ pub fn show_times_in(zone: TimeZone) {
     ZONE.get_or_init(|| zone);
 }
 
-/// `None` leaves the value as it is.
+/// Formats one value of a message. `None` leaves the value as it is.
 type Function = fn(Lang, &str) -> Option<String>;
 
 pub(crate) fn register_functions(bundle: &mut FluentBundle<FluentResource>, lang: Lang) {

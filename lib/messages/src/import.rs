@@ -76,7 +76,7 @@ impl ImportProblem<'_> {
         }
     }
 
-    /// File, line and column.
+    /// Formats the problem's file, line and column.
     pub fn place(&self, frontend: Frontend) -> String {
         let Self { file, line, .. } = *self;
         let place = match frontend {

@@ -15,7 +15,7 @@ const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o
 
 #[derive(Clone, Debug, Default)]
 pub struct ProtectionFacts {
-    /// `None`: the proof did not finish.
+    /// The result of the 3-2-1 check, or `None` if the check did not finish.
     pub copies: Option<CopyFacts>,
     /// How far back the archive reaches without a gap; `None` if it does not run.
     pub archived_ms: Option<i64>,
@@ -203,7 +203,7 @@ impl ProtectionFacts {
         };
         let restored = self.drill.filter(|drill| drill.has_restored);
         let lines = [
-            self.copies(),
+            self.copies_line(),
             match self.archived_ms {
                 Some(reach) => line(
                     "Voltar no tempo",
@@ -335,7 +335,7 @@ impl ProtectionFacts {
         )
     }
 
-    fn copies(&self) -> ReportLine {
+    fn copies_line(&self) -> ReportLine {
         let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
         let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
             return line(topic, UNKNOWN, "", Some(advice));

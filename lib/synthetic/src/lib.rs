@@ -203,7 +203,7 @@ pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<Synthet
         }));
         patient_ids.push(id);
     }
-    let records = if patient_ids.is_empty() { Vec::new() } else { records(&mut rng, options, &patient_ids) };
+    let records = if patient_ids.is_empty() { Vec::new() } else { generate_records(&mut rng, options, &patient_ids) };
     let (appointments, conflicting) =
         if patient_ids.is_empty() { (Vec::new(), Vec::new()) } else { agenda(&mut rng, options, &patient_ids) };
     for (file, resources) in [
@@ -233,7 +233,7 @@ pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<Synthet
     })
 }
 
-fn records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String]) -> Vec<Value> {
+fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String]) -> Vec<Value> {
     let mut records = Vec::new();
     for nth in 0..options.records {
         let id = rng.uuid();

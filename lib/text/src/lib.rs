@@ -106,12 +106,12 @@ impl Text {
         <[Self; 1]>::try_from(parts).map_or_else(Self::Joined, |[only]| only)
     }
 
-    /// The English, for other makers' programs and for stored data.
+    /// Renders the text in English, for other makers' programs and for stored data.
     pub fn english(&self) -> String {
         catalogue().map_or_else(|| self.ids_and_values(), |catalogue| (catalogue.english)(self))
     }
 
-    /// Whether this message is the text, or any part of it.
+    /// Whether `phrase` is this text, or any part of it.
     pub fn contains_phrase(&self, phrase: Phrase) -> bool {
         match self {
             Self::Literal(_) => false,

@@ -211,7 +211,7 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     world.cluster.digests_agree().await;
 }
 
-/// Returns the change that ended the node's last leadership. `told` has the latest change first.
+/// Returns the change that ended the node's last leadership. `changes` has the latest change first.
 fn lost_by(changes: &[LeadershipChange], node: u64) -> Option<&LeadershipChange> {
     changes.iter().take_while(|change| change.to_node_id != node).find(|change| change.from_node_id == node)
 }

@@ -50,7 +50,7 @@ pub(super) async fn photographs_wait_encrypted_and_then_reach_two_sites(world: &
     reconnect(world).await;
     let requests: Vec<Id> = photographs.iter().map(|(image, _)| provisional_request_id(*image)).collect();
     assert_results(world, &requests, ResultState::Confirmed).await;
-    until("every read of the island to reach the trail", || async {
+    until("every read of the cut-off node to reach the trail", || async {
         let entries = audit_trail(world, patient).await;
         let was_read = |object: &Bytes| entries.iter().any(|it| it.action == "read" && it.object_id == object);
         let objects = photographs.iter().map(|(image, _)| image.to_wire()).chain([noted.record_id.clone()]);

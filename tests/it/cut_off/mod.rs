@@ -105,14 +105,14 @@ pub(crate) fn report(figure: &str) {
     println!("{figure}");
 }
 
-/// Waits until the island has every earlier write, and then cuts its links.
+/// Waits until the cut-off node has every earlier write, and then cuts its links.
 async fn cut_links(world: &World) {
     let request = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
     world.client_of(CUT_OFF_NODE).list_units(request).await.unwrap();
     OTHERS.iter().for_each(|other| world.cluster.links().cut(CUT_OFF_NODE, other));
 }
 
-/// Cuts the island off, and waits until it takes provisional work.
+/// Cuts the links of [`CUT_OFF_NODE`], and waits until it takes provisional work.
 async fn cut(world: &World) {
     cut_links(world).await;
     wait_for_provisional_mode(world).await;
@@ -151,24 +151,24 @@ async fn wait_for_outbox(
     .await;
 }
 
-/// Gives the island's links a round trip time.
+/// Gives the cut-off node's links a round trip time.
 fn delay(world: &World, round_trip: Duration) {
     OTHERS.iter().for_each(|other| world.cluster.links().delay(CUT_OFF_NODE, other, round_trip));
 }
 
-/// Kills the island's node and starts it with these further settings.
+/// Kills the cut-off node and starts it with these further settings.
 async fn restart(world: &mut World, settings: &[&str]) {
     world.cluster.kill(CUT_OFF_NODE).await;
     world.cluster.set_settings(&[&[SHORT_OUTBOX_DELAY], settings].concat());
     world.cluster.run_node(CUT_OFF_NODE).await;
 }
 
-/// Returns a client of the clinic's software on the island, opted in to provisional work.
+/// Returns a client of the clinic's software on the cut-off node, opted in to provisional work.
 fn reception(world: &World) -> Cluster {
     world.client_of(CUT_OFF_NODE).accepting_provisional()
 }
 
-/// Returns a client with the certificate `unit/role/name` on the island, opted in to provisional work.
+/// Returns a client with the certificate `unit/role/name` on the cut-off node, opted in to provisional work.
 fn cut_off_client(world: &World, who: &str) -> Cluster {
     world.cluster.client(who, &[CUT_OFF_NODE]).accepting_provisional()
 }
@@ -206,7 +206,7 @@ async fn assert_results(world: &World, requests: &[Id], expected: ResultState) {
     }
 }
 
-/// The open items of the island's unit that `who` may decide, with their content.
+/// The open items of the cut-off unit that `who` may decide, with their content.
 async fn pending(world: &World, who: &str) -> Vec<wire::Pending> {
     let request =
         wire::ListPendingRequest { unit_id: world.jardins.unit.to_wire(), content: true, ..Default::default() };
@@ -231,7 +231,7 @@ fn discard(item: &wire::Pending) -> wire::ResolvePendingRequest {
     wire::ResolvePendingRequest { discard: true, ..apply(item) }
 }
 
-/// The `nth` quarter of an hour from noon of a day on, with the island's first professional.
+/// The `nth` quarter of an hour from noon of a day on, with the cut-off node's first professional.
 fn slot(world: &World, day: i64, nth: usize) -> wire::Slot {
     world.jardins.slot(0, NOON + day * DAY + i64::try_from(nth).unwrap() * 15 * MINUTE, 15)
 }
@@ -249,7 +249,7 @@ fn registration(world: &World, patient: Id, name: &str) -> wire::RegisterPatient
     }
 }
 
-/// Registers a patient of the island's unit, committed by the whole cluster.
+/// Registers a patient of the cut-off unit, committed by the whole cluster.
 async fn new_patient(world: &World) -> Id {
     let patient = id();
     world.client_of("centro").register_patient(registration(world, patient, "Olívia Sarmento")).await.unwrap();

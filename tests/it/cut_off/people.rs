@@ -133,7 +133,7 @@ pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
     assert_nothing_pending(world).await;
 }
 
-/// This scenario leaves the island cut off.
+/// This scenario leaves the node cut off.
 pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut World) {
     if !has_faketime() {
         return;
@@ -156,7 +156,7 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     assert_eq!(refusal_code(reception.get_patient(some_patient(world)).await), 2112);
 }
 
-/// This scenario leaves the island cut off.
+/// This scenario leaves the node cut off.
 pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mut World) {
     const SHORT: [&str; 1] = ["outbox.accept_for=8s"];
     if !has_faketime() {
@@ -194,7 +194,7 @@ async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) 
     restart(world, settings).await;
 }
 
-/// Creates a receptionist of the island's unit, and returns the person's id.
+/// Creates a receptionist of the cut-off unit, and returns the person's id.
 async fn hire(world: &World, login: &str) -> Bytes {
     hire_as(world, login, "reception").await
 }

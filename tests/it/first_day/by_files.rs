@@ -16,7 +16,7 @@ fn set_up(site: &mut Site, server: &str, flags: &str) {
     install(site, server, &format!("plantaod setup --network clinica --name centro --host {host} {flags}"));
 }
 
-/// Returns the command with which `machine` asks to join as `name`. Its files are beside the servers.
+/// Returns the command with which `server` asks to join as `name`. Its files are beside the servers.
 fn request(site: &mut Site, server: &str, name: &str, flags: &str) -> String {
     format!(
         "plantaod join --request ../{server}.request --name {name} --host {} --ca {CA} {flags}",

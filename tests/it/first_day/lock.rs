@@ -25,7 +25,7 @@ fn folder(site: &Site, unit: &str) -> KeyFolder {
     KeyFolder(site.path(unit).join("lock/memory").read_link().unwrap())
 }
 
-/// Waits until the key store is unlocked, or is locked for the reason `closure`.
+/// Waits until the key store is unlocked, or is locked for the reason `lock_reason`.
 #[track_caller]
 pub(super) fn wait_for_key_store(site: &Site, unit: &str, lock_reason: Option<&str>) {
     eventually(|| match folder(site, unit).lock_reason() {

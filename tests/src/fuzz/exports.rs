@@ -167,7 +167,7 @@ pub(super) mod web_page {
     }
 }
 
-/// ICS.
+/// Calendars in iCalendar format.
 pub(super) mod ics {
     use super::*;
 

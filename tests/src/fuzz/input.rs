@@ -43,7 +43,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// Asserts that re-encoded bytes survive another round trip unchanged. `again` decodes and re-encodes.
+/// Asserts that re-encoded bytes survive another round trip unchanged. `reencode` decodes and re-encodes.
 pub(super) fn assert_stable_round_trip(made: &[u8], reencode: impl Fn(&[u8]) -> Option<Vec<u8>>) {
     assert_eq!(reencode(made).as_deref(), Some(made), "what was written for it is not read as it was written");
 }

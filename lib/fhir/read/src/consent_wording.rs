@@ -7,7 +7,7 @@ use plantao_import_items::values;
 const NO_PERMISSIONS: [&str; 10] =
     ["adr", "acd", "dnr", "hcd", "polst", "emrgonly", "42348 3", "75320 2", "86533 7", "optinr"];
 
-// Each entry of these lists is a word prefix, normalised by `values::key`. A trailing blank makes it match a whole word.
+// Each entry of these lists is a word prefix, normalised by `values::comparison_key`. A trailing blank makes it match a whole word.
 #[rustfmt::skip]
 const REFUSALS: &[&str] = &[
     "nao ", "sem ", "nunca ", "nenhum", "recus", "nega ", "negad", "negou", "nego ", "negativa", "revog", "proib", "vedad", "veto",
@@ -128,7 +128,7 @@ pub(super) fn is_refusal(text: &str) -> bool {
     NO_PERMISSIONS.contains(&key.as_str()) || Words(rest).has(REFUSALS)
 }
 
-/// A text normalised by `values::key`, with a blank at both ends.
+/// A text normalised by `values::comparison_key`, with a blank at both ends.
 struct Words(String);
 
 impl Words {

@@ -215,7 +215,7 @@ fn server_of(url: &str) -> Option<String> {
 const ACTORS: [&str; 6] =
     ["Practitioner", "PractitionerRole", "Location", "HealthcareService", "Device", "RelatedPerson"];
 
-/// Returns every key that [`Reference::keys`] may give for a reference to this resource.
+/// Returns every key that [`Reference::index_keys`] may give for a reference to this resource.
 fn keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
     let mut keys = vec![format!("{}/{id}", resource.kind)];
     keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));

@@ -183,7 +183,7 @@ impl CopyContents {
     }
 
     fn own(&self, patient: &[u8]) -> Result<Id, Error> {
-        let patient = id(patient)?;
+        let patient = parse_id(patient)?;
         self.group
             .contains(&patient)
             .then_some(patient)
@@ -196,11 +196,11 @@ impl CopyContents {
         earlier: &[v1::EarlierVersion],
         archive: &mut ZipStream,
     ) -> Result<(), ExportError> {
-        let (own, unit) = (id(&patient.id)?, self.directory.unit(&patient.unit_id)?);
+        let (own, unit) = (parse_id(&patient.id)?, self.directory.use_unit(&patient.unit_id)?);
         if self.group.is_empty() {
             self.group = std::iter::once(&patient.id)
                 .chain(&patient.duplicate_ids)
-                .map(|it| id(it))
+                .map(|it| parse_id(it))
                 .collect::<Result<_, _>>()?;
             self.directory.home_zone = self.directory.place(unit).zone.clone();
             let (who, made) = (
@@ -240,7 +240,7 @@ impl CopyContents {
     ) -> Result<(), ExportError> {
         let slot = booking.slot.clone().unwrap_or_default();
         let (unit, practitioner, room) =
-            (self.directory.unit(&slot.unit_id)?, id(&slot.practitioner_id)?, id(&slot.room_id)?);
+            (self.directory.use_unit(&slot.unit_id)?, parse_id(&slot.practitioner_id)?, parse_id(&slot.room_id)?);
         self.directory.used.extend([(practitioner, EntryKind::Practitioner), (room, EntryKind::Room { unit })]);
         let version = crate::Booking {
             patient: self.own(&booking.patient_id)?,
@@ -252,20 +252,21 @@ impl CopyContents {
             document: &booking.document,
             service: corrected_service(booking),
         };
-        self.lists.add("appointments", crate::appointment(&id(&booking.id)?.to_string(), &version), archive)?;
+        self.lists.add("appointments", crate::appointment(&parse_id(&booking.id)?.to_string(), &version), archive)?;
         let names = &self.directory;
         let mut html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
         for version in earlier {
             let then = version.slot.clone().unwrap_or_default();
-            let (practitioner, room) = (names.name(id(&then.practitioner_id)?), names.name(id(&then.room_id)?));
-            html.append(&pages::earlier_booking(version, &names.place(id(&then.unit_id)?), practitioner, room));
+            let (practitioner, room) =
+                (names.name(parse_id(&then.practitioner_id)?), names.name(parse_id(&then.room_id)?));
+            html.append(&pages::earlier_booking(version, &names.place(parse_id(&then.unit_id)?), practitioner, room));
         }
         self.summary.bookings += 1;
         Ok(self.bookings.add(slot.start_ms, html, &self.about, archive)?)
     }
 
     fn add_consent(&mut self, consent: &v1::Consent, archive: &mut ZipStream) -> Result<(), ExportError> {
-        let (own, unit) = (id(&consent.id)?, self.directory.unit(&consent.unit_id)?);
+        let (own, unit) = (parse_id(&consent.id)?, self.directory.use_unit(&consent.unit_id)?);
         let row = crate::Consent {
             patient: self.own(&consent.patient_id)?,
             purposes: &Vec::from_iter(consent.purposes()),
@@ -296,14 +297,14 @@ impl CopyContents {
         if head.version as usize != self.versions.len() + 1 {
             return Err(out_of_order().into());
         }
-        let unit = self.directory.unit(&head.unit_id)?;
+        let unit = self.directory.use_unit(&head.unit_id)?;
         let summary = readable::RecordSummary::from_document(
             &head.kind,
             &document,
             head.authored_ms,
             self.directory.place(unit).zone,
         );
-        let body = body(&summary, &format!("{}-v{}", id(&head.id)?, head.version), archive)?;
+        let body = body(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
         self.medicines.remove(&head.id);
         if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
             let (title, has_ended) = (summary.title.clone(), summary.has_ended);
@@ -325,15 +326,17 @@ impl CopyContents {
         let versions = std::mem::take(&mut self.versions);
         let Some((current, earlier)) = versions.split_last() else { return Ok(()) };
         let head = &current.head;
-        let row = crate::Record { patient: id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
-        self.lists.add("records", crate::record(&id(&head.id)?.to_string(), &row, &self.document), archive)?;
-        let html = pages::record(current, earlier, &self.directory.place(id(&head.unit_id)?));
+        let row =
+            crate::Record { patient: parse_id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
+        self.lists.add("records", crate::record(&parse_id(&head.id)?.to_string(), &row, &self.document), archive)?;
+        let html = pages::record(current, earlier, &self.directory.place(parse_id(&head.unit_id)?));
         self.summary.records += 1;
         Ok(self.chart.add(head.authored_ms, html, &self.about, archive)?)
     }
 
     fn add_file(&mut self, file: &v1::Image, archive: &mut ZipStream) -> Result<(), ExportError> {
-        let (own, patient, unit) = (id(&file.id)?, self.own(&file.patient_id)?, self.directory.unit(&file.unit_id)?);
+        let (own, patient, unit) =
+            (parse_id(&file.id)?, self.own(&file.patient_id)?, self.directory.use_unit(&file.unit_id)?);
         let (path, count) = match file.media_type() {
             v1::MediaType::Document => {
                 (format!("documentos/{own}.{}", document_extension(&file.name)), &mut self.summary.documents)
@@ -348,7 +351,7 @@ impl CopyContents {
     }
 }
 
-fn id(wire: &[u8]) -> Result<Id, Error> {
+fn parse_id(wire: &[u8]) -> Result<Id, Error> {
     Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("client-id-malformed").local()))
 }
 
@@ -360,7 +363,7 @@ fn body(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) 
         archive.add(&path, [&file.bytes[..]])?;
         paths.push(path);
     }
-    Ok(pages::body(summary, &paths))
+    Ok(pages::render_document(summary, &paths))
 }
 
 /// Returns the service if it differs from the document's. A correction removes the document's codes for the service.
@@ -393,13 +396,13 @@ impl Directory {
     }
 
     fn add_entry(&mut self, entry: v1::NamedEntry) {
-        if let Ok(id) = id(&entry.id) {
+        if let Ok(id) = parse_id(&entry.id) {
             self.names.entry(id).or_insert_with(|| (entry.name, zone(&entry.time_zone)));
         }
     }
 
-    fn unit(&mut self, wire: &[u8]) -> Result<Id, Error> {
-        let unit = id(wire)?;
+    fn use_unit(&mut self, wire: &[u8]) -> Result<Id, Error> {
+        let unit = parse_id(wire)?;
         self.used.insert(unit, EntryKind::Unit);
         Ok(unit)
     }

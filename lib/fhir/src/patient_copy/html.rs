@@ -34,7 +34,7 @@ tr { break-inside: avoid }
 pub(super) struct Html(String);
 
 impl Html {
-    /// Begins a page. `about` names the patient, because printed sheets get separated.
+    /// Begins a page. `subtitle` names the patient, because printed sheets get separated.
     pub(super) fn page(title: &str, subtitle: &str) -> Self {
         let mut html = Self::default();
         html.markup(HEAD).element("title", title).markup("<header>").element("h1", title);
@@ -57,7 +57,7 @@ impl Html {
         self.markup("<").markup(name).markup(">").text(text).markup("</").markup(name).markup(">")
     }
 
-    /// Appends a paragraph, unless the value is empty. `lead` ends with a space, or is empty.
+    /// Appends a paragraph, unless the value is empty. `prefix` ends with a space, or is empty.
     pub(super) fn fact(&mut self, prefix: &str, value: &str) -> &mut Self {
         match (prefix, value) {
             (_, "") => self,

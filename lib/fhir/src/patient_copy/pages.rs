@@ -194,7 +194,7 @@ pub(super) fn booking(booking: &v1::Appointment, place: &UnitContext<'_>, practi
 }
 
 /// `paths` are the ZIP paths of the summary's files.
-pub(super) fn body(summary: &readable::RecordSummary, paths: &[String]) -> Html {
+pub(super) fn render_document(summary: &readable::RecordSummary, paths: &[String]) -> Html {
     let mut html = Html::default();
     if !summary.title.is_empty() {
         html.markup("<p>").element("b", &summary.title).markup("</p>");

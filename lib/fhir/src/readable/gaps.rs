@@ -3,7 +3,7 @@
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Gap, GapKind};
 
-/// Returns one sentence for each gap. `moment` formats a time in the reader's zone.
+/// Returns one sentence for each gap. `format_time` formats a time in the reader's zone.
 pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) -> Vec<String> {
     let sentence = |gap: &Gap| match gap.kind() {
         GapKind::SilentUnit => say!(lang, "gap-silent-unit", unit = gap.unit_name, since = moment(gap.since_ms)),

@@ -281,7 +281,7 @@ impl SummaryBuilder<'_> {
         below.iter().for_each(|item| self.read_question(item));
     }
 
-    /// Adds a part whose label is in its own field `by`.
+    /// Adds a part whose label is in its own field `label_field`.
     fn read_labelled(&mut self, part: &Value, by: &str) {
         let mut rest = part.clone();
         let label = rest.as_object_mut().and_then(|fields| fields.remove(by)).unwrap_or_default();

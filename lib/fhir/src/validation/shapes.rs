@@ -36,7 +36,7 @@ impl Member {
         Self { name, is_required: marked.ends_with(['!', '+']), is_list: marked.ends_with(['*', '+']), types }
     }
 
-    /// Returns this member's type for the JSON name `written`, such as `string` for `valueString`.
+    /// Returns this member's type for the JSON name `json_name`, such as `string` for `valueString`.
     pub(super) fn type_for_name(&self, written: &str) -> Option<&'static str> {
         let Some(stem) = self.name.strip_suffix("[x]") else { return (self.name == written).then_some(self.types) };
         let chosen = written.strip_prefix(stem).filter(|rest| rest.starts_with(char::is_uppercase))?;

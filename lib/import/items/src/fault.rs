@@ -385,7 +385,7 @@ impl Fault {
 pub struct Problem {
     /// The fault of the file, the row or the value.
     pub fault: Fault,
-    /// The index in `Layout::columns`.
+    /// The index in `TableLayout::columns`.
     pub column: Option<u16>,
 }
 

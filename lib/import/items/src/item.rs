@@ -54,7 +54,7 @@ impl Phase {
 /// The position of an entry in the export.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ExportPosition {
-    /// The index of the part's `Outline`.
+    /// The index of the part's `PartOutline`.
     pub part: u32,
     /// The line or row on which the entry begins, from 1, or 0 for a whole file.
     pub line: u32,
@@ -97,7 +97,7 @@ pub enum Doubt {
     Dismissed,
 }
 
-/// Something to import.
+/// One thing that an import writes, with the source's own ids and times.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Item {
     Unit(Unit),
@@ -178,7 +178,7 @@ pub struct Practitioner {
     pub document: Bytes,
 }
 
-/// A `AttachmentLocation`.
+/// A room, from a FHIR `Location`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Room {
     /// The room's id in the source.
@@ -367,7 +367,7 @@ pub struct EventTitle {
     pub possible_allergy: Option<Bytes>,
 }
 
-/// An image or a document. `Export::content` returns its bytes, and says which of the two it is.
+/// An image or a document. `Export::open_attachment` returns its bytes, and says which of the two it is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Attachment {
     /// The attachment's id in the source, or empty.
@@ -410,7 +410,7 @@ pub enum AttachmentOwner {
 /// Where the bytes of an attachment are.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum AttachmentLocation {
-    /// In the file with this `Outline`.
+    /// In the file with this `PartOutline`.
     Part(u32),
     /// In memory, extracted from a resource that is too large for a record.
     Inline(Bytes),

@@ -53,7 +53,7 @@ impl BatchSizer {
         if self.is_busy(now) { 1 } else { CALLS_MAX }
     }
 
-    /// Adjusts the batch size to a response. `others` counts the other batches in flight, which may hold earlier indexes.
+    /// Adjusts the batch size to a response. `other_batches` counts the other batches in flight, which may hold earlier indexes.
     pub(super) fn adjust(&mut self, batch: &BatchResult, others: usize, now: Instant) {
         if batch.index > self.index + 1 + others as u64 {
             self.gaps.push_back(now);

@@ -33,7 +33,7 @@ pub(super) struct CallerRights {
     pub(super) own_unit: Option<Id>,
 }
 
-/// Why the cluster was given up: the message in English, and its error code.
+/// Why the import gave up on the cluster: the message in English, and its error code.
 pub(super) type Unreachable = (String, Option<u32>);
 
 pub(super) struct ImportClient {
@@ -166,7 +166,7 @@ impl ImportClient {
         self.call_cluster(writer.write_alone(write)).await.map(Some)
     }
 
-    /// As [`Self::create`], in one batch with the writes of other items.
+    /// As [`Self::create_item`], in one batch with the writes of other items.
     pub(super) async fn create_batched(&self, write: Write) -> ItemOutcome {
         created(self.write_batched(write).await?)
     }

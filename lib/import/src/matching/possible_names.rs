@@ -119,7 +119,7 @@ impl ImportRun<'_> {
         is_listed || self.client.patient(own.patient, 0).await.is_ok_and(is_holders)
     }
 
-    /// `own` is the chart that the row's number leads to.
+    /// `row_chart` is the chart that the row's number leads to.
     pub(super) async fn check_possible_names(
         &mut self,
         place: ExportPosition,

@@ -272,7 +272,7 @@ impl PatientIndex {
         self.get(KeyKind::Label, label)
     }
 
-    /// Notes that a line of this patient is being imported. Returns the patient if an earlier line already was.
+    /// Records that a line of this patient is being imported. Returns the patient if an earlier line already was.
     pub(crate) fn start_patient(&mut self, label: &str) -> Option<&IndexedPatient> {
         let member = self.members.get_mut(*self.index.get(&index_key(KeyKind::Label, label))? as usize)?;
         std::mem::replace(&mut member.is_started, true).then_some(member)
@@ -334,7 +334,7 @@ impl PatientIndex {
         }
     }
 
-    /// Like [`Self::find`], for a number that may be an id or a chart number, as in the name of a folder.
+    /// Like [`Self::find_patient`], for a number that may be an id or a chart number, as in the name of a folder.
     pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let (by_id, reference) = (self.find(who, Phones::default()), PersonIdentity::from_reference(who));
         let by_chart = self.get(KeyKind::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());

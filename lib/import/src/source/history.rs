@@ -124,7 +124,7 @@ async fn fetch_notes(
     Ok((stored, notes))
 }
 
-pub(crate) async fn corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
+pub(crate) async fn fetch_corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
     let (stored, mut notes) = fetch_notes(cluster, options.source.as_ref()).await?;
     notes.corrections.defers_questions = !stored.notes.is_empty() && !notes.has_asked_by_values;
     Ok(notes.corrections)

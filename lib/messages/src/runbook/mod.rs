@@ -22,9 +22,8 @@ pub struct RunbookPage {
     pub text: String,
 }
 
-/// The facts about a cluster that its runbooks need. Names are parts of file names and of commands: the caller has taken out what
-/// could be
-/// anything else.
+/// The facts about a cluster that its runbooks need. Names appear in file names and commands, so the caller must remove
+/// any character with a special meaning there.
 #[derive(Debug)]
 pub struct RunbookCluster {
     /// The cluster's short name.
@@ -117,7 +116,7 @@ fn page(file: String, title: String, cluster: &RunbookCluster, body: &str) -> Ru
 }
 
 /// Contacts, or lines to fill in by hand.
-fn contacts(cluster: &RunbookCluster) -> String {
+fn contacts_section(cluster: &RunbookCluster) -> String {
     if cluster.contacts.is_empty() {
         return "- TI: ______________________________\n\
                 - Gestor: ______________________________\n\
@@ -219,7 +218,7 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
         count(cluster.voters() as u64, "votante", "votantes"),
         cluster.majority(),
         fault_tolerance(cluster.voters(), cluster.majority()) + &relay::relay_caveat(cluster),
-        contacts(cluster),
+        contacts_section(cluster),
         access = access_command(cluster.nodes.last()),
     );
     page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), cluster, &body)
@@ -272,7 +271,7 @@ fn notice_page(cluster: &RunbookCluster) -> RunbookPage {
          > O sistema está só para consulta desde ___:___. A agenda abre normalmente. Novos horários: anotem em papel \
          e confirmem por telefone. Nada do que já foi salvo se perdeu. Próximo aviso às ___:___.\n\n\
          > O sistema voltou às ___:___. Podem salvar normalmente. Lancem agora o que foi anotado em papel.\n",
-        contacts(cluster)
+        contacts_section(cluster)
     );
     page("aviso-a-equipe.md".to_owned(), "Se o sistema parar: aviso à equipe".to_owned(), cluster, &body)
 }
@@ -410,7 +409,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
         node.country,
         node.medium,
         node.address,
-        contacts(cluster),
+        contacts_section(cluster),
         node.name,
         count(cluster.voters() as u64, "votante", "votantes"),
         node.name,
@@ -491,7 +490,7 @@ fn majority(cluster: &RunbookCluster) -> RunbookPage {
          entrar de novo, como nós novos.\n",
         count(cluster.voters() as u64, "votante", "votantes"),
         cluster.majority(),
-        contacts(cluster),
+        contacts_section(cluster),
         cluster.majority(),
         access = access_command(voters.first().copied()),
         relay = relay::before_recovery(cluster),

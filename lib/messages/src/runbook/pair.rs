@@ -1,6 +1,6 @@
 //! The runbook texts for a cluster of one unit and the off-site node, where neither has a majority alone.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, access_command, contacts, page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, access_command, contacts_section, page};
 
 /// The other node, if this is such a cluster.
 pub(super) fn partner<'a>(cluster: &'a RunbookCluster, node: &RunbookNode) -> Option<&'a RunbookNode> {
@@ -69,7 +69,7 @@ pub(super) fn lost_partner_page(
          Os dados são iguais, nada espera na caixa de saída, e a lista diz o que ainda falta.\n\n\
          ## Como voltar\n\
          Do passo 2 **não há volta**. Guarde o disco antigo, e não ligue mais aquele nó.\n",
-        contacts = contacts(cluster),
+        contacts = contacts_section(cluster),
         access = access_command(Some(other)),
     );
     page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)

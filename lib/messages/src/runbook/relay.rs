@@ -1,6 +1,6 @@
 //! The runbook texts about a relay, through which units behind NAT reach each other.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, contacts, page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, page};
 
 fn relay(cluster: &RunbookCluster) -> Option<&RunbookNode> {
     cluster.nodes.iter().find(|node| Some(node.number) == cluster.relay)
@@ -75,7 +75,7 @@ pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> R
          ## Como voltar\n\
          Nada a fazer. Apague a pasta `ponte` no seu computador e no servidor: o certificado dela já foi revogado.\n",
         site = node.site,
-        contacts = contacts(cluster),
+        contacts = contacts_section(cluster),
     );
     page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
 }

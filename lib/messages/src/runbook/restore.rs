@@ -1,7 +1,7 @@
 //! The runbooks for days on which data must come back: a mistake, the loss of every server, and ransomware.
 //! They are the short forms of the manual's pages with the same file names.
 
-use super::{RunbookCluster, RunbookPage, contacts, page};
+use super::{RunbookCluster, RunbookPage, contacts_section, page};
 
 /// The unit that the examples name.
 fn first_unit(cluster: &RunbookCluster) -> &str {
@@ -40,7 +40,7 @@ pub(super) fn undo(cluster: &RunbookCluster) -> RunbookPage {
          $ plantao pki revoke desfazer --yes\n\
          $ rm desfazer.crt desfazer.key\n\
          ```\n",
-        contacts(cluster),
+        contacts_section(cluster),
         identity = "--cert desfazer.crt --key desfazer.key",
         scope = format_args!("--unit {} --day 2026-12-22 --at '2026-12-22 17:55'", first_unit(cluster)),
     );
@@ -89,7 +89,7 @@ pub(super) fn everything_lost(cluster: &RunbookCluster) -> RunbookPage {
          As unidades aparecem, e a situação é BOA ou SEM RESERVA. Peça à recepção que entre no sistema web e olhe a agenda.\n\n\
          ## Como voltar\n\
          A restauração não altera o disco de backup: dá para repeti-la em outro servidor, com outro horário.\n",
-        contacts(cluster),
+        contacts_section(cluster),
         name = cluster.name,
     );
     page("tudo-perdido.md".to_owned(), "Todos os servidores se perderam".to_owned(), cluster, &body)
@@ -133,7 +133,7 @@ pub(super) fn ransomware(cluster: &RunbookCluster) -> RunbookPage {
          A situação é BOA ou SEM RESERVA, e a lista só tem pessoas que você conhece. Há um backup novo em um disco desconectado.\n\n\
          ## Como voltar\n\
          Não ligue os servidores antigos à rede antes de reinstalar o sistema deles.\n",
-        contacts(cluster),
+        contacts_section(cluster),
     );
     page("ransomware.md".to_owned(), "Ransomware".to_owned(), cluster, &body)
 }

@@ -3,7 +3,7 @@
 use super::key;
 use crate::item::{BookingStatus, Moment};
 
-/// The phrases for each status, normalised by [`key`]. A trailing `*` matches "o" or "a".
+/// The phrases for each status, normalised by [`comparison_key`]. A trailing `*` matches "o" or "a".
 #[rustfmt::skip]
 const PHRASES: [(BookingStatus, &str); 6] = [
     (BookingStatus::NoShow, "falta, faltou, faltos*, faltante, falta justificada, falta nao justificada, falta injustificada, nao compareceu, \

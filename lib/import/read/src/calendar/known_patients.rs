@@ -75,7 +75,7 @@ fn word_ranges(title: &str) -> Vec<Range<usize>> {
     words
 }
 
-/// Whether word `at` and the next word are separated only by characters that can occur inside a name.
+/// Whether word `word_index` and the next word are separated only by characters that can occur inside a name.
 fn is_joined(title: &str, words: &[Range<usize>], at: usize) -> bool {
     words.get(at + 1).is_some_and(|next| matches!(&title[words[at].end..next.start], " " | "-" | "." | ". "))
 }

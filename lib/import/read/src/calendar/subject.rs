@@ -13,7 +13,7 @@ use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
 const DESCRIPTION_LINES_MAX: usize = 200;
 const NAME_WORDS_MAX: usize = 10;
 
-// These lists hold whole words, normalised by `values::key`.
+// These lists hold whole words, normalised by `values::comparison_key`.
 #[rustfmt::skip]
 pub(super) const BLOCKS: &[&str] = &[
     "almoco", "jantar", "cafe", "lanche", "intervalo", "pausa", "reuniao", "reunioes", "ferias", "feriado", "folga", "recesso",

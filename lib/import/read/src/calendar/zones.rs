@@ -21,7 +21,7 @@ struct Observance {
 }
 
 impl ZoneDefinition {
-    /// Adds one line. Keeps at most two observances of each kind, because more would not change the result of [`Self::zone`].
+    /// Adds one line. Keeps at most two observances of each kind, because more would not change the result of [`Self::to_time_zone`].
     pub(super) fn add(&mut self, name: &str, value: String) {
         if name == "BEGIN" {
             self.is_in_daylight = value.eq_ignore_ascii_case("DAYLIGHT");

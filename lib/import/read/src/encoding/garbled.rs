@@ -1,6 +1,6 @@
 //! The import's check that a text was decoded with the code page in which it was written.
 //!
-//! Excel also saves "CSV (MS-DOS)" and "CSV (Macintosh)", which [`crate::text`] takes for Windows-1252:
+//! Excel also saves "CSV (MS-DOS)" and "CSV (Macintosh)", which [`Utf8Reader`] takes for Windows-1252:
 //! ```text
 //! written     João   Conceição   José   Flávio   Antônio   JOÃO   Muñoz
 //! MS-DOS      JoÆo   Concei‡Æo   Jos‚   Fl vio   Ant“nio   JOÇO   Mu¤oz

@@ -1,7 +1,7 @@
 //! Turns text into UTF-8 without a byte order mark. `chardetng` names the encoding, and `encoding_rs` decodes it.
 //!
 //! Bytes pass unchanged up to the first accent. UTF-8 always passes unchanged, so that a reader can report a damaged line.
-//! [`crate::garbled`] checks the result.
+//! [`garbled`] checks the result.
 
 pub(crate) mod garbled;
 pub(crate) mod plausibility;

@@ -1,6 +1,6 @@
 //! Rates how unlikely a character is in its place, in the text of a Brazilian clinic.
 //!
-//! [`crate::garbled`] compares the ratings of one byte in several code pages, so only their differences matter.
+//! [`super::garbled`] compares the ratings of one byte in several code pages, so only their differences matter.
 
 use encoding_rs::{Encoding, MACINTOSH, WINDOWS_1252};
 use oem_cp::code_table::DECODING_TABLE_CP850;

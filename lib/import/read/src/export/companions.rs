@@ -11,7 +11,7 @@ use std::collections::{HashMap, HashSet};
 /// A larger file cannot be a list of counts or a corrections file.
 const SMALL_BYTES_MAX: u64 = 256 << 10;
 
-/// Gives each accompanying file the shape [`FileType::Ignored`].
+/// Gives each accompanying file the type [`FileType::Ignored`].
 pub(super) fn mark_ignored(files: &mut [InventoryFile]) {
     let layouts = Layouts::detect(files);
     let reasons: Vec<Option<Fault>> =

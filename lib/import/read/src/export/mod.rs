@@ -26,7 +26,7 @@ use std::io::{self, BufRead as _, Read as _, Write};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-/// The longest line is a held record in Base64.
+/// The longest line of an extract's carried file, which is a held record in Base64.
 const CARRIED_LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// How an export is read.
@@ -44,7 +44,7 @@ pub struct ExportOptions {
 pub struct PartInterrupted {
     /// The index of the part's [`PartOutline`].
     pub part: u32,
-    /// Mostly [`Fault::Changed`].
+    /// Why reading stopped, usually [`Fault::Changed`].
     pub fault: Fault,
 }
 
@@ -80,12 +80,12 @@ impl Export {
         survey::run(Inventory::from_upload(name, file, &options.limits)?, &options, &ReadMeter::silent())
     }
 
-    /// Returns the outline of every part, read or not. [`Place::part`](crate::Place::part) is an index into this slice.
+    /// Returns the outline of every part, read or not. [`ExportPosition::part`](crate::ExportPosition::part) is an index into this slice.
     pub fn outlines(&self) -> &[PartOutline] {
         &self.outlines
     }
 
-    /// Returns the number of entries that [`Self::read`] yields.
+    /// Returns the number of entries that [`Self::read_phase`] yields.
     pub fn count(&self, phase: Phase) -> u64 {
         self.outlines.iter().map(|outline| u64::from(outline.entries[phase as usize])).sum()
     }

@@ -1,4 +1,4 @@
-//! The first pass over an export, which gives every file its verdict.
+//! The first pass over an export, which decides whether and how each file is read.
 //!
 //! ```text
 //! companions ─► tables: their columns ─► tables: the files that their rows name ─► every other file: its reader ─► counts
@@ -29,7 +29,7 @@ pub(super) fn run(
     let opener = Opener { limits: &options.limits, meter };
     companions::mark_ignored(&mut inventory.files);
     let mut sheets: Vec<Vec<Sheet>> =
-        inventory.files.iter_mut().map(|file| tables::survey(file, opener, &options.corrections)).collect();
+        inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener, &options.corrections)).collect();
     crate::table::share_numbering(sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()));
     let (paths, listed) = tables::find_listed_files(&mut inventory, &sheets, opener)?;
     sheets.resize_with(inventory.files.len(), Vec::new);

@@ -20,15 +20,15 @@ pub(super) struct Sheet {
     pub(super) survey: TableSurvey,
 }
 
-/// Returns the tables in a file. If the file cannot be read, this changes its shape to the fault.
-pub(super) fn survey(file: &mut InventoryFile, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
+/// Returns the tables in a file. If the file cannot be read, this changes its type to the fault.
+pub(super) fn survey_tables(file: &mut InventoryFile, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
     let Some(source) = &file.source else {
         return Vec::new();
     };
     let sheets = match file.shape {
         FileType::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         FileType::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
-        // A file that cannot be read as a workbook keeps its shape, because it may still go into a chart as a document.
+        // A file that cannot be read as a workbook keeps its type, because it may still go into a chart as a document.
         FileType::Document(fault) if is_other_workbook(file, fault) => {
             let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
             if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {

@@ -30,7 +30,7 @@ pub(super) enum PathLabel {
     Neutral,
 }
 
-/// Digits as they are written.
+/// A number in the name of a folder or file, with its leading zeros.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Number {
     pub(super) digits: String,

@@ -1,4 +1,4 @@
-//! The words that people use in the names of folders and files, normalised by [`values::key`](crate::values::key).
+//! The words that people use in the names of folders and files, normalised by [`values::comparison_key`](crate::values::comparison_key).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

@@ -7,7 +7,7 @@ use crate::recognise::names::without_gzip;
 use crate::{encoding, values};
 use serde_json::Value;
 
-/// The first column titles of the two human-readable tables that `extract` writes, normalised by [`values::key`].
+/// The first column titles of the two human-readable tables that `extract` writes, normalised by [`values::comparison_key`].
 const TABLES_FOR_PEOPLE: [(&str, &str); 2] = [
     ("pacientes.csv", "nome cpf nascimento telefones e mail unidade id"),
     ("agenda.csv", "inicio termino unidade profissional sala paciente telefones situacao encaixe id"),
@@ -55,5 +55,5 @@ fn first_line(source: &ByteSource) -> Option<String> {
     Some(encoding::decode(&head).lines().next().unwrap_or_default().to_owned())
 }
 
-/// See [`Export::carried_part`](crate::Export::carried_part).
+/// See [`Export::carried_state_part`](crate::Export::carried_state_part).
 pub const CARRIED_FILE: &str = "carried.ndjson";

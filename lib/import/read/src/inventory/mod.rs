@@ -26,7 +26,7 @@ pub(crate) struct FileAddress {
     pub(crate) path: String,
     /// The offset in `path` of the file or folder that the user gave.
     pub(crate) root_at: usize,
-    /// The display name: [`Outline::name`](crate::Outline::name).
+    /// The display name: [`PartOutline::name`](crate::PartOutline::name).
     pub(crate) name: String,
 }
 

@@ -25,7 +25,7 @@ const BIRTH_DATE: u32 = 0x0010_0030;
 /// Limit on the bytes searched. The patient is within the first few KiB, unless the file lists thousands of other images.
 const HEADER_BYTES_MAX: u64 = 16 << 20;
 const VALUE_BYTES_MAX: u64 = 1 << 10;
-/// Placeholders that devices and programs write instead of a name, normalised by [`values::key`].
+/// Placeholders that devices and programs write instead of a name, normalised by [`values::comparison_key`].
 const NO_NAMES: [&str; 6] = ["unknown", "desconhecido", "none", "no name", "noname", "sem nome"];
 
 pub(crate) fn patient_of(source: &ByteSource) -> Option<PatientRef> {

@@ -39,7 +39,7 @@ pub fn read_image_file(name: &str, file: File) -> Result<AttachmentContent, Faul
     }
 }
 
-/// Reads all of a file.
+/// Reads a whole file for its type, digest, date and patient.
 pub(crate) fn open(source: &ByteSource) -> Result<(FileType, AttachmentContent), Fault> {
     match source.bytes() {
         0 => Err(Fault::Empty),

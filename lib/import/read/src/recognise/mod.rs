@@ -58,7 +58,7 @@ impl FileType {
     }
 }
 
-/// Returns the shape of a file that has the size `bytes` and begins with `head`.
+/// Returns the type of a file that has the size `bytes` and begins with `head`.
 pub(crate) fn detect_type(head: &[u8], bytes: u64) -> FileType {
     if head.is_empty() {
         return FileType::Refused(Fault::Empty);
@@ -72,7 +72,7 @@ pub(crate) fn is_gzip(head: &[u8]) -> bool {
     head.starts_with(b"\x1f\x8b\x08") && !has_bytes_at(head, 128, b"DICM")
 }
 
-/// Returns the shape of a ZIP archive that is an office document. `has` says whether the archive has a member of a given name.
+/// Returns the type of a ZIP archive that is an office document. `has` says whether the archive has a member of a given name.
 pub(crate) fn office_type(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<FileType> {
     let is_open_document = has("mimetype") && has("content.xml");
     if has("xl/workbook.xml") {

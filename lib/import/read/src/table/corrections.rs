@@ -258,7 +258,7 @@ impl TableCorrections {
     }
 
     /// The length of a booking that has no end.
-    pub(super) fn minutes(&self) -> u16 {
+    pub(super) fn booking_minutes(&self) -> u16 {
         self.minutes.unwrap_or(BOOKING_MINUTES)
     }
 

@@ -63,7 +63,7 @@ pub(crate) struct Table {
     id_prefix: Option<&'static str>,
     /// How patient numbers are written: in this table if it lists patients, otherwise in the export's tables of patients.
     numbering: Numbering,
-    /// The same as `open_line` in the table's [`Layout`](crate::Layout).
+    /// The same as `open_line` in the table's [`TableLayout`](crate::TableLayout).
     open_line: Option<u32>,
     /// The default professional for rows that name none.
     default_practitioner: Option<DirectoryRef>,

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 /// The titles of the added columns. They are ignored when the file is imported again.
 pub(super) const TITLES: [&str; 2] = ["Linha original", "Motivo da recusa"];
 
-/// Stands beyond the titles, so the row is refused until somebody has mended it.
+/// This cell follows the last column, so a re-import refuses the row until somebody completes the text.
 const CUT: &str = "texto cortado: complete-o e apague esta célula";
 
 impl Table {

@@ -76,7 +76,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
     let kind = match kind {
         Ok(kind) => kind,
         Err(fault) => {
-            let layout = Some(layout(None, header.line, &headings, samples));
+            let layout = Some(build_layout(None, header.line, &headings, samples));
             let verdict = without_kind(fault, header.line);
             return Ok(TableSurvey {
                 layout,
@@ -92,7 +92,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
     let is_named_otherwise =
         garbled.is_none() && corrections.kind.is_none() && kind::name_suggests_other_kind(name, kind, &matching);
     headings = matching.headings;
-    let mut layout = layout(Some(kind), header.line, &headings, samples);
+    let mut layout = build_layout(Some(kind), header.line, &headings, samples);
     (layout.questions.is_kind_in_doubt, layout.questions.are_deferred) = (is_named_otherwise, defers_questions);
     let has_practitioner = headings
         .iter()
@@ -142,7 +142,7 @@ fn first_rows(rows: &mut dyn RowSource) -> io::Result<Vec<Row>> {
     Ok(first)
 }
 
-fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> TableLayout {
+fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> TableLayout {
     let mut columns = vec![ColumnStats::default(); headings.len()];
     first.iter().for_each(|row| count(&mut columns, headings, row));
     let is_shown =
@@ -221,7 +221,7 @@ fn check_rows(
             return ControlFlow::Break(());
         }
         if row.fault.is_none() {
-            questions::add(questions, table, &row);
+            questions::add_row_questions(questions, table, &row);
             conventions.add(table, &row);
             count(&mut columns, &table.headings, &row);
             proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));

@@ -159,7 +159,7 @@ impl ImportRun<'_> {
     }
 
     /// Imports the units. The module comment says which organizations become units.
-    pub(crate) async fn units(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_units(&mut self) -> Result<(), HaltReason> {
         self.check_chosen_unit().await?;
         let mut of_files = HashSet::new();
         let mut batches = self.begin_phase(Phase::Organizations);
@@ -208,7 +208,7 @@ impl ImportRun<'_> {
         Err(HaltReason::Refused(ImportError::UnknownUnit { known }))
     }
 
-    pub(crate) async fn practitioners(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_practitioners(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Practitioners);
         while let Some(items) = self.next(&mut batches).await? {
             for (place, item) in items {
@@ -252,11 +252,16 @@ impl ImportRun<'_> {
             Some(known) if unit.is_none() => known,
             _ => self.unit_of(place, unit.as_ref())?,
         };
-        self.import_entry(place, EntryKind::Practitioner, id, DirectoryEntry::new(unit, label(text), name, document))
-            .await
+        self.import_entry(
+            place,
+            EntryKind::Practitioner,
+            id,
+            DirectoryEntry::new(unit, label_unless_uuid(text), name, document),
+        )
+        .await
     }
 
-    pub(crate) async fn rooms(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_rooms(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Locations);
         while let Some(items) = self.next(&mut batches).await? {
             for (place, item) in items {
@@ -286,7 +291,7 @@ impl ImportRun<'_> {
             place,
             EntryKind::Room,
             id,
-            DirectoryEntry::new(unit, label(room.id), room.name, room.document),
+            DirectoryEntry::new(unit, label_unless_uuid(room.id), room.name, room.document),
         )
         .await
     }
@@ -365,7 +370,7 @@ impl ImportRun<'_> {
 }
 
 /// Returns the source's id as a label, or the empty string if the id is a UUID.
-pub(crate) fn label(id: String) -> String {
+pub(crate) fn label_unless_uuid(id: String) -> String {
     if is_uuid(&id) { String::new() } else { id }
 }
 

@@ -1,7 +1,7 @@
 //! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
 //! that the cluster lacks is registered when the first booking needs it.
 
-use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label};
+use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
 use crate::ledger::{ItemChange, ItemError, TallyKind};
@@ -176,7 +176,15 @@ impl ImportRun<'_> {
                     return Ok(id);
                 }
                 let room = self.directory.spare_rooms.get(text).ok_or(Fault::UnknownReference { field: "room" })?;
-                (id, DirectoryEntry::new(unit, label(text.clone()), room.name.clone(), room.document.clone()))
+                (
+                    id,
+                    DirectoryEntry::new(
+                        unit,
+                        label_unless_uuid(text.clone()),
+                        room.name.clone(),
+                        room.document.clone(),
+                    ),
+                )
             }
             None => {
                 let id = id_for_label(LabelKind::Room, &format!("{unit} {practitioner}"));

@@ -8,6 +8,7 @@ use crate::values::key;
 use plantao_import_words::titles;
 use plantao_import_words::titles::MeaningDetail;
 
+// These lists hold prefixes of the words in a title. A trailing full stop makes a prefix match a whole word.
 const PHOTOGRAPHS: &str = "foto. fotos. fotograf imagem. imagens. photo. photos. photograph image. images. picture";
 
 const PERMISSIONS: &str = "autoriz consent direito permi pode. podemos. aceit concord liber termo uso. divulg cessao. \

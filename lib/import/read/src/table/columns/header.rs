@@ -16,7 +16,7 @@ const TITLE_CHARS_MAX: usize = 80;
 #[derive(Clone, Debug)]
 pub(crate) struct Heading {
     pub(crate) title: String,
-    /// The [`key`] of the title.
+    /// The [`comparison_key`] of the title.
     pub(crate) key: String,
     /// The title as it appears in documents.
     pub(crate) label: String,

@@ -46,7 +46,7 @@ const COUNCIL_WORDS: &str = "crm cro crp crefito coren conselho especialidade sp
 /// Words in the titles of a list of employees.
 const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
 
-fn hint(part_name: &str) -> Option<NameHint> {
+fn hint_from_name(part_name: &str) -> Option<NameHint> {
     let file = part_name.rsplit('/').next().unwrap_or_default();
     // The sheet's name takes precedence over the workbook's.
     file.rsplit('#')
@@ -58,7 +58,7 @@ fn hint(part_name: &str) -> Option<NameHint> {
 pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matching: &ColumnMatching) -> bool {
     let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == NameHint::Kind(kind) && has_word(&name, starts));
-    match (hint(part_name), kind) {
+    match (hint_from_name(part_name), kind) {
         (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
             matching.count(&[Status, Cancellation]) == 0
         }
@@ -99,7 +99,7 @@ pub(crate) fn detect_kind(
 ) -> Result<TableKind, Fault> {
     let [patients, practitioners, agenda, records, files] =
         TableKind::ALL.map(|kind| ColumnMatching::new(kind, headings, samples, corrections));
-    let evidence = KindEvidence { hint: hint(part_name), headings, samples, patients, agenda, records };
+    let evidence = KindEvidence { hint: hint_from_name(part_name), headings, samples, patients, agenda, records };
     let is_named_so = evidence.is_named(TableKind::Records)
         && values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let lists_allergies = is_named_so && evidence.records.has_patient();

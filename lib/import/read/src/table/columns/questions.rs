@@ -18,7 +18,7 @@ const WORD_CHARS_MAX: usize = 60;
 /// Limit on the ids that are compared. A patient recurs within far fewer rows.
 const IDS_MAX: usize = 10_000;
 
-pub(crate) fn add(questions: &mut TableQuestions, table: &Table, row: &Row) {
+pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, row: &Row) {
     questions.has_notes |= !row.marks.notes.is_empty();
     questions.has_struck_rows |= row.marks.is_struck;
     let clues = table.clues(row);

@@ -53,7 +53,7 @@ pub(crate) struct ColumnStats {
 }
 
 impl ColumnStats {
-    /// Counts one cell. `has_same_content` says that the column has no meaning, in which case all its rows are counted.
+    /// Counts one cell. `is_unmatched` says that the column has no meaning, in which case all its rows are counted.
     pub(crate) fn add(&mut self, cell: &str, is_kept: bool) {
         if !is_kept && self.filled >= CLASSIFIED_MAX {
             return;

@@ -38,7 +38,7 @@ impl TableCorrections {
         let order = if self.date_order() == DateOrder::DayFirst { "dia" } else { "mes" };
         writeln!(file, "datas = \"{order}\"  # o que vem primeiro: dia ou mes")?;
         if kind == Some(TableKind::Agenda) {
-            writeln!(file, "duracao = {}  # minutos de um agendamento sem fim", self.minutes())?;
+            writeln!(file, "duracao = {}  # minutos de um agendamento sem fim", self.booking_minutes())?;
         }
         for (key, answer, is_asked) in
             [("anotacoes", self.notes, questions.has_notes), ("riscadas", self.struck, questions.has_struck_rows)]

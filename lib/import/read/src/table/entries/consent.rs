@@ -13,8 +13,6 @@ use plantao_fhir_read::PURPOSE_SYSTEM;
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::{Value, json};
 
-// These lists hold prefixes of the words in a title. A trailing full stop makes a prefix match a whole word.
-
 /// One cell's answer about photographs.
 struct ConsentCell {
     field: Field,

@@ -226,7 +226,7 @@ impl<'a> RowFields<'a> {
         phones
     }
 
-    /// The numbers in a cell, as [`values::phones`] gives them, with the row's area code where they lack one.
+    /// The numbers in a cell, as [`values::parse_phones`] gives them, with the row's area code where they lack one.
     pub(super) fn phones_of(&self, field: &Field) -> (Vec<String>, Option<Fault>) {
         if cells::is_rounded(&field.text) {
             return (Vec::new(), Some(Fault::BadPhone));

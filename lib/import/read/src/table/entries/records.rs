@@ -92,7 +92,7 @@ pub(super) struct ChartEntry {
     pub(crate) remarks: String,
     pub(super) is_deleted: bool,
     text: String,
-    /// The text of the [legacy text](Record::first_reading).
+    /// The text of the [legacy text](Record::legacy_document).
     legacy_text: String,
     /// The image paths that a packed text names.
     images: Vec<String>,
@@ -133,7 +133,7 @@ impl ChartEntry {
         Ok(Self { text, legacy_text, images, ..Self::default() })
     }
 
-    /// The legacy text decides, because the answer shapes the row's other records too.
+    /// Judges by the legacy text, because the result also changes the row's other records.
     pub(super) fn has_content(&self) -> bool {
         !self.legacy_text.is_empty() || !self.title.is_empty() || !self.images.is_empty()
     }

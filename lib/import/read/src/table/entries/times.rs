@@ -164,7 +164,7 @@ fn add_duration(start: Moment, length: SignedDuration) -> Option<Moment> {
 
 /// Takes a duration such as "30", "30 min", "00:30" or "1h30". The default comes from the corrections.
 fn take_length(fields: &mut RowFields) -> Result<SignedDuration, Problem> {
-    let usual = SignedDuration::from_mins(fields.table.corrections.minutes().into());
+    let usual = SignedDuration::from_mins(fields.table.corrections.booking_minutes().into());
     let Some(field) = fields.take(ColumnMeaning::Duration) else { return Ok(usual) };
     let text = field.text.to_lowercase().replace("horas", "h").replace("hora", "h");
     let minutes = ["minutos", "minutes", "mins", "min", "m", "'"].iter().find_map(|unit| text.strip_suffix(unit));

@@ -49,7 +49,7 @@ fn decode_values(value: &mut Value) {
     }
 }
 
-/// Decodes the entities of the [legacy text](crate::Record::first_reading). Its result must never change.
+/// Decodes the entities of the [legacy text](crate::Record::legacy_document). Its result must never change.
 pub(crate) fn decode_basic(text: &str) -> String {
     let mut pieces = text.split('&');
     let mut plain = pieces.next().unwrap_or_default().to_owned();

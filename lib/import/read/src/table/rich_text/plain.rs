@@ -8,7 +8,7 @@ pub(super) const PICTURE: &str = "[imagem não importada]";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum TextVersion {
-    /// The [legacy text](crate::Record::first_reading), which must never change.
+    /// The [legacy text](crate::Record::legacy_document), which must never change.
     Legacy,
     Full,
 }
@@ -16,7 +16,7 @@ pub(super) enum TextVersion {
 /// A cell as plain text.
 pub(crate) struct PlainText {
     pub(crate) text: String,
-    /// The text of the [legacy text](crate::Record::first_reading).
+    /// The text of the [legacy text](crate::Record::legacy_document).
     pub(crate) legacy_text: String,
 }
 

@@ -6,13 +6,13 @@ use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 use std::collections::{BTreeSet, VecDeque};
 
-/// As many as Word allows.
+/// The most table columns that Word allows.
 const COLUMNS_MAX: usize = 63;
 /// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 /// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
 const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
-/// The control words that the [legacy text](crate::Record::first_reading) leaves out.
+/// The control words that the [legacy text](crate::Record::legacy_document) leaves out.
 #[rustfmt::skip]
 const SIGNS: [(&str, char); 15] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),

@@ -37,7 +37,7 @@ pub(crate) enum RowOrigin {
     Sheet { is_hidden: bool, counts_from_1904: bool },
 }
 
-/// A row as it is written.
+/// The text cells of one row, before any column has a meaning.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Row {
     /// The line on which the row begins, from 1.
@@ -58,7 +58,7 @@ pub(crate) struct Row {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Continuation {
     Prose,
-    /// It has just the values that the row before it lacks.
+    /// The line has exactly the values that the row before it lacks.
     LackingValues,
 }
 

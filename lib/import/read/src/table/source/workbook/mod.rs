@@ -1,4 +1,4 @@
-//! Workbooks: XLSX, XLS, ODS, and HTML that programs save with the extension `.xls`. Each sheet gives [`RowSource`].
+//! Workbooks: XLSX, XLS, ODS, and HTML that programs save with the extension `.xls`. Each sheet is a [`RowSource`].
 
 mod html;
 mod marks;

@@ -22,7 +22,7 @@ impl Xls {
         if bytes.len() as u64 > held_bytes_max / 2 {
             return Err(Fault::TooLarge);
         }
-        let (has_marks, mut options) = (has_marks(&bytes), XlsOptions::default());
+        let (has_marks, mut options) = (has_notes_or_strikes(&bytes), XlsOptions::default());
         options.max_cells = usize::try_from(held_bytes_max / CELL_BYTES).unwrap_or(usize::MAX);
         match catch_damage(|| Ok::<_, Fault>(calamine::Xls::new_with_options(Cursor::new(bytes), options)))? {
             Ok(cells) => Ok(Self { cells, has_marks }),
@@ -46,7 +46,7 @@ impl Xls {
 }
 
 /// Whether the file has the record of a note, or of a font that strikes through. The library does not say where they apply.
-fn has_marks(bytes: &[u8]) -> bool {
+fn has_notes_or_strikes(bytes: &[u8]) -> bool {
     bytes.windows(12).any(|record| match record {
         [0x5d, 0, _, _, 0x15, 0, 0x12, 0, 0x19, 0, ..] => true,
         // The font's flags, its colour, and the weight of normal or bold letters.

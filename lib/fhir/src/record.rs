@@ -1,0 +1,94 @@
+//! Writes records as FHIR. The database rows decide a record's id and patient.
+
+use super::{content_type, parse_stored, reference, resource, time};
+use data_encoding::BASE64;
+use plantao_client::Id;
+use plantao_fhir_read::WRITTEN_URL;
+use plantao_net::time::TIME_MS_MIN;
+use serde_json::json;
+use serde_json::value::{RawValue, to_raw_value};
+use std::collections::BTreeMap;
+
+/// The resources of R4 that name their patient in `patient` and have no `subject`.
+const WITH_PATIENT: [&str; 8] = [
+    "AllergyIntolerance",
+    "BodyStructure",
+    "EpisodeOfCare",
+    "FamilyMemberHistory",
+    "Immunization",
+    "NutritionOrder",
+    "RelatedPerson",
+    "VisionPrescription",
+];
+
+/// A record's metadata, as the database rows have it.
+pub struct Record<'a> {
+    /// The patient registration that owns the record.
+    pub patient: Id,
+    /// A FHIR resource type, or the sender's own word.
+    pub kind: &'a str,
+    /// [`TIME_MS_MIN`] if the record has no date.
+    pub authored_ms: i64,
+}
+
+/// Writes a record as one line. A resource's other fields keep their exact text: in FHIR, 1.50 is more precise than 1.5.
+pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
+    let subject = reference("Patient", row.patient);
+    // A record must never be re-imported as a consent or as another patient.
+    let is_clinical = !matches!(row.kind, "Consent" | "Patient" | "Appointment" | "Bundle");
+    if let Some(found) = parse_stored(row.kind, document).filter(|_| is_clinical)
+        && let Ok(mut fields) = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(document)
+    {
+        let has_patient = found.contains_key("patient") || WITH_PATIENT.contains(&row.kind);
+        let field = if has_patient && !found.contains_key("subject") { "patient" } else { "subject" };
+        let is_current = found.get("id").is_some_and(|found| found == id)
+            && found.get(field).is_some_and(|found| found["reference"] == subject["reference"]);
+        fields.extend(
+            [("id", json!(id)), (field, subject)]
+                .into_iter()
+                .filter_map(|(name, value)| Some((name.to_owned(), to_raw_value(&value).ok()?))),
+        );
+        let text = if is_current {
+            String::from_utf8_lossy(document).into_owned()
+        } else {
+            serde_json::to_string(&fields).unwrap_or_default()
+        };
+        // Valid JSON has line breaks only between its values, so replacing them is safe.
+        return text.replace(['\n', '\r'], " ");
+    }
+    record_as_attachment(id, row, document)
+}
+
+pub(crate) fn record_as_attachment(id: &str, row: &Record<'_>, document: &[u8]) -> String {
+    let mut attachment = json!({ "contentType": content_type(document) });
+    if !document.is_empty() {
+        attachment["data"] = BASE64.encode(document).into();
+    }
+    let fields = json!({
+        "status": "current",
+        "type": { "text": row.kind },
+        "subject": reference("Patient", row.patient),
+        "date": (row.authored_ms > TIME_MS_MIN).then(|| time(row.authored_ms)),
+        "content": [{ "attachment": attachment }],
+    });
+    resource("DocumentReference", id, &[], fields).to_string()
+}
+
+/// Adds the time, the unit and the author to a line from [`record`]. A line that has them keeps its original author.
+pub fn with_authorship(line: String, authored_ms: i64, unit: &str, author: Option<&str>) -> String {
+    let Ok(mut fields) = serde_json::from_str::<BTreeMap<String, Box<RawValue>>>(&line) else { return line };
+    let others = fields.get("extension").map(|list| serde_json::from_str::<Vec<Box<RawValue>>>(list.get()));
+    let Ok(mut extensions) = others.unwrap_or(Ok(Vec::new())) else { return line };
+    if extensions.iter().any(|extension| extension.get().contains(WRITTEN_URL)) {
+        return line;
+    }
+    let parts = [
+        (authored_ms > TIME_MS_MIN).then(|| json!({ "url": "at", "valueInstant": time(authored_ms) })),
+        Some(json!({ "url": "unit", "valueString": unit })),
+        author.map(|name| json!({ "url": "by", "valueString": name })),
+    ];
+    extensions
+        .extend(to_raw_value(&json!({ "url": WRITTEN_URL, "extension": Vec::from_iter(parts.into_iter().flatten()) })));
+    fields.extend(to_raw_value(&extensions).map(|list| ("extension".to_owned(), list)));
+    serde_json::to_string(&fields).unwrap_or(line)
+}
