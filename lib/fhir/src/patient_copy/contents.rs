@@ -141,16 +141,9 @@ impl CopyContents {
         });
         self.summary.gaps = gaps.len() as u64;
         let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
-        archive.add(
-            "index.html",
-            [pages::index(
-                &self.about,
-                (&self.summary, &gaps),
-                (&[vec![allergies], medicines].concat(), may_be_mixed),
-                sections.each_ref(),
-            )
-            .as_bytes()],
-        )?;
+        let alerts = [vec![allergies], medicines].concat();
+        let index = pages::index(&self.about, &self.summary, &gaps, &alerts, may_be_mixed, sections.each_ref());
+        archive.add("index.html", [index.as_bytes()])?;
         for (list, resource) in self.directory.resources() {
             self.lists.add(list, resource, archive)?;
         }

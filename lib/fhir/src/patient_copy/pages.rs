@@ -81,8 +81,10 @@ impl UnitContext<'_> {
 /// `sections` are in the order of the counts below.
 pub(super) fn index(
     about: &str,
-    (summary, gaps): (&CopySummary, &[String]),
-    (allergies_and_medicines, may_be_mixed): (&[String], bool),
+    summary: &CopySummary,
+    gaps: &[String],
+    allergies_and_medicines: &[String],
+    may_be_mixed: bool,
     sections: [&Section; 6],
 ) -> Html {
     let CopySummary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;

@@ -73,7 +73,7 @@ impl ImportRun<'_> {
                         Some(chart)
                     }
                     (None, Some((PatientDecision::OtherPerson, not))) => {
-                        Some(self.resolve_as_other_person((place, who, need), (label.clone(), finding), not).await?)
+                        Some(self.resolve_as_other_person(place, who, need, label.clone(), finding, not).await?)
                     }
                     (stored_decision, _) => stored_decision,
                 }
@@ -116,8 +116,11 @@ impl ImportRun<'_> {
     /// registered.
     async fn resolve_as_other_person(
         &mut self,
-        (place, who, need): (ExportPosition, &PatientRef, LookupPurpose),
-        (label, finding): (String, v1::ItemFinding),
+        place: ExportPosition,
+        who: &PatientRef,
+        need: LookupPurpose,
+        label: String,
+        finding: v1::ItemFinding,
         not: ChartRef,
     ) -> Result<ChartRef, ItemError> {
         let rest = PatientRef { id: String::new(), alias: String::new(), cpf: String::new(), ..who.clone() };
@@ -125,9 +128,8 @@ impl ImportRun<'_> {
             Ok(chart) if chart != not => return self.client.note_label(&finding, chart.patient).await.map(|()| chart),
             Err(ItemError::UncertainPatient(mut unsure)) => {
                 unsure.suspects.retain(|chart| *chart != not);
-                match unsure.suspects[..] {
-                    [] => {}
-                    _ => return Err(UncertainPatient::new(Fault::AmbiguousPatient, unsure.suspects).into()),
+                if !unsure.suspects.is_empty() {
+                    return Err(UncertainPatient::new(Fault::AmbiguousPatient, unsure.suspects).into());
                 }
             }
             Ok(_) => {}

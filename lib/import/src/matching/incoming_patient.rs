@@ -160,13 +160,9 @@ impl IncomingPatient {
             } else if client.options.is_update && client.options.source.is_some() {
                 // The source may have mixed two people under this id, so the doubt remains even if the first person is back.
                 let stored = client.patient(id, 0).await?;
-                return Err(self.hold_for_decision(
-                    &stored,
-                    identity::compare_same_id(
-                        &PersonIdentity::from_values(&self.who),
-                        &PersonIdentity::from_stored(&stored),
-                    ),
-                )?);
+                let ours = PersonIdentity::from_values(&self.who);
+                let agreement = identity::compare_same_id(&ours, &PersonIdentity::from_stored(&stored));
+                return Err(self.hold_for_decision(&stored, agreement)?);
             }
         }
         let has_noted_holder = finding.noted_patient_ids.contains(&finding.cpf_holder_id);
@@ -203,20 +199,22 @@ impl IncomingPatient {
         let is_told = is_uuid(&self.qualified_label) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
         if finding.is_same && (is_told || finding.unit_id == self.unit.to_wire()) {
             self.chart = Some(id);
-            if client.options.is_dry_run && finding.version > 1 && !finding.is_changed_by_staff {
-                let (ours, first) = (
-                    PersonIdentity::from_values(&self.who),
-                    PersonIdentity::from_stored(&client.patient(id, 1).await?),
-                );
-                if identity::compare_same_id(&ours, &first) != IdentityMatch::Same
-                    && !identity::is_correction(&ours, &first)
-                {
-                    self.number = SourceIdState::Overwritten(id);
-                }
+            let was_updated_by_import = finding.version > 1 && !finding.is_changed_by_staff;
+            if client.options.is_dry_run && was_updated_by_import && self.differs_from_first_version(client, id).await?
+            {
+                self.number = SourceIdState::Overwritten(id);
             }
             return Ok(ItemChange::Unchanged);
         }
         Box::pin(self.compare_with_id_holder(client, id, finding)).await
+    }
+
+    /// Whether the first version of registration `id` may be another person, whom an update has overwritten.
+    async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> Result<bool, ItemError> {
+        let original = PersonIdentity::from_stored(&client.patient(id, 1).await?);
+        let ours = PersonIdentity::from_values(&self.who);
+        Ok(identity::compare_same_id(&ours, &original) != IdentityMatch::Same
+            && !identity::is_correction(&ours, &original))
     }
 
     async fn compare_with_id_holder(&mut self, client: &ImportClient, id: Id, finding: v1::ItemFinding) -> ItemOutcome {

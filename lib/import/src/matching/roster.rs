@@ -151,7 +151,7 @@ impl PatientIndex {
             Entry::Vacant(free) => free.insert(number),
             Entry::Occupied(taken) => {
                 let first = *taken.get();
-                self.add_repetition(first, (place, &persona, document), patient.id.is_empty());
+                self.add_repetition(first, place, &persona, document, patient.id.is_empty());
                 return None;
             }
         };
@@ -188,7 +188,9 @@ impl PatientIndex {
     fn add_repetition(
         &mut self,
         first: u32,
-        (place, persona, document): (ExportPosition, &PersonIdentity<'_>, [u8; 4]),
+        place: ExportPosition,
+        persona: &PersonIdentity<'_>,
+        document: [u8; 4],
         is_label_derived: bool,
     ) {
         let member = &self.members[first as usize];

@@ -120,7 +120,7 @@ impl ImportRun<'_> {
         match need {
             _ if who.name.is_empty() => Err(UNKNOWN.into()),
             LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) => {
-                self.find_or_register_from_agenda(place, who, (need, unit)).await
+                self.find_or_register_from_agenda(place, who, need, unit).await
             }
             _ => self.find_unlisted_by_name(who, need).await,
         }
@@ -131,7 +131,8 @@ impl ImportRun<'_> {
         &mut self,
         place: ExportPosition,
         who: &PatientRef,
-        (need, unit): (LookupPurpose, Id),
+        need: LookupPurpose,
+        unit: Id,
     ) -> Result<ChartRef, ItemError> {
         let (name, seen) = (key(&who.name), self.seen_phones.of(who));
         let label =

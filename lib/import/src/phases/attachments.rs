@@ -26,6 +26,7 @@ use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, unix_ms};
 use plantao_proto::public::v1;
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -138,39 +139,17 @@ impl ImportRun<'_> {
                 (Some(chart.patient), chart.unit)
             }
         };
-        if let AttachmentLocation::Part(part) = file.location
-            && let Some(first) = state.listed.insert((part, patient), place)
-        {
-            state.listed.insert((part, patient), first);
-            return Err(ItemError::ConflictsWith(
-                Fault::Duplicate { first: first.line.into() },
-                self.ledger.name(first),
-            ));
-        }
-        let moment = file.date.or(content.taken).or(content.modified);
-        let own = |kind, label: &str| {
-            let id = (!label.is_empty()).then(|| self.labels.item_id(kind, label));
-            id.map(|id| patient.map_or(id, |patient| self.claims.cluster_id(id, patient)))
-        };
-        let (visit, consent) = (own(LabelKind::Appointment, &file.visit), own(LabelKind::Consent, &file.consent));
-        let mut upload = Upload {
-            id: self.labels.item_id(LabelKind::Image, &file.id),
-            patient,
-            unit,
-            kind: match (file.kind.as_str(), *kind) {
-                ("", TallyKind::Image) => "photo",
-                ("", _) => "other",
-                (given, _) => given,
+        if let AttachmentLocation::Part(part) = file.location {
+            match state.listed.entry((part, patient)) {
+                Entry::Vacant(unlisted) => _ = unlisted.insert(place),
+                Entry::Occupied(listed) => {
+                    let first = *listed.get();
+                    let fault = Fault::Duplicate { first: first.line.into() };
+                    return Err(ItemError::ConflictsWith(fault, self.ledger.name(first)));
+                }
             }
-            .to_owned(),
-            taken_ms: moment.map_or(TIME_MS_MIN, |moment| self.instant(unit, moment)),
-            visit,
-            consent,
-            earlier_upload: None,
-            resource: self.file_resources.remove(&self.labels.item_id(LabelKind::Image, &file.id)).unwrap_or_default(),
-            file,
-            content,
-        };
+        }
+        let mut upload = self.new_upload(patient, unit, *kind, file, content);
         let patient_files = match patient.filter(|_| *kind == TallyKind::Image && self.expected.is_none()) {
             Some(patient) => Some(self.patient_files(state, ChartRef { patient, unit }).await),
             None => None,
@@ -186,17 +165,19 @@ impl ImportRun<'_> {
         }
         if let Some(patient) = patient {
             let marker = || self.labels.clinician_marker(*kind, patient);
-            match finding.is_denied {
-                true => self.holds.mark(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician),
-                false => self.holds.mark_obsolete(marker),
+            if finding.is_denied {
+                self.holds.mark(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
+            } else {
+                self.holds.mark_obsolete(marker);
             }
         }
         self.client.check_not_withdrawn_here(&finding)?;
-        match finding {
-            _ if finding.is_denied => return Err(Fault::Denied.into()),
-            _ if finding.exists && finding.is_same => return Ok(None),
-            _ if finding.exists => return Err(ItemError::ConflictsWith(Fault::FileDiffers, upload.id.to_string())),
-            _ => {}
+        if finding.is_denied {
+            return Err(Fault::Denied.into());
+        }
+        if finding.exists {
+            let differs = || ItemError::ConflictsWith(Fault::FileDiffers, upload.id.to_string());
+            return if finding.is_same { Ok(None) } else { Err(differs()) };
         }
         if let Some((patient_files, patient)) = patient_files.transpose()?.zip(patient) {
             self.assign_consent(&mut upload, patient, &patient_files)?;
@@ -212,6 +193,42 @@ impl ImportRun<'_> {
         }
         // The same bytes may lie in a second folder.
         Ok(self.claims.claim_entry(upload.id, place).is_none().then_some(upload))
+    }
+
+    /// Builds an upload with the source's id, which [`Self::assign_id`] may replace.
+    fn new_upload(
+        &mut self,
+        patient: Option<Id>,
+        unit: Id,
+        kind: TallyKind,
+        file: Attachment,
+        content: AttachmentContent,
+    ) -> Upload {
+        let moment = file.date.or(content.taken).or(content.modified);
+        let linked_id = |kind, label: &str| {
+            let id = (!label.is_empty()).then(|| self.labels.item_id(kind, label));
+            id.map(|id| patient.map_or(id, |patient| self.claims.cluster_id(id, patient)))
+        };
+        let (visit, consent) =
+            (linked_id(LabelKind::Appointment, &file.visit), linked_id(LabelKind::Consent, &file.consent));
+        Upload {
+            id: self.labels.item_id(LabelKind::Image, &file.id),
+            patient,
+            unit,
+            kind: match (file.kind.as_str(), kind) {
+                ("", TallyKind::Image) => "photo",
+                ("", _) => "other",
+                (given, _) => given,
+            }
+            .to_owned(),
+            taken_ms: moment.map_or(TIME_MS_MIN, |moment| self.instant(unit, moment)),
+            visit,
+            consent,
+            earlier_upload: None,
+            resource: self.file_resources.remove(&self.labels.item_id(LabelKind::Image, &file.id)).unwrap_or_default(),
+            file,
+            content,
+        }
     }
 
     pub(crate) async fn open(&self, file: &Attachment) -> Result<AttachmentContent, Fault> {

@@ -96,6 +96,40 @@ impl SourceHistory {
         !self.cut.is_empty()
     }
 
+    /// Adds this export's tables and corrections to the notes. `request` opens or closes the `todo` item about deferred questions.
+    fn update_notes(
+        &mut self,
+        export: &Export,
+        accepted_parts: impl Iterator<Item = u32>,
+        request: &mut v1::NoteSourceRequest,
+    ) {
+        let notes = &mut self.notes;
+        // A source may be imported by several commands, so each table keeps its own state.
+        for outline in export.outlines().iter().filter(|it| !matches!(it.verdict, ReadStatus::Unread(..))) {
+            let is_open = outline
+                .table
+                .as_ref()
+                .is_some_and(|it| it.questions.are_deferred && !it.questions.table_problems.is_empty());
+            notes.tables.entry(pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
+        }
+        let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
+        notes.has_asked_by_values |=
+            self.stored.notes.is_empty() || notes.tables.values().all(|table| table.has_deferred == Some(false));
+        match (has_deferred, self.stored.open_titles.iter().any(|title| title == OPEN_QUESTIONS)) {
+            (true, false) => request.open_titles.push(OPEN_QUESTIONS.to_owned()),
+            (false, true) => request.close_titles.push(OPEN_QUESTIONS.to_owned()),
+            _ => {}
+        }
+        notes.corrections = export.corrections_for_next_export().merge_missing(&notes.corrections);
+        for outline in accepted_parts.filter_map(|part| export.outlines().get(part as usize)) {
+            notes.tables.entry(pattern(outline)).and_modify(|table| table.was_imported = true);
+        }
+        while notes.tables.len() > TABLES_MAX {
+            let oldest = notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
+            notes.tables.remove(&oldest.unwrap_or_default());
+        }
+    }
+
     pub(crate) fn had_trait(&self, digest: u32) -> bool {
         self.notes.agenda_traits.contains(&digest)
     }
@@ -351,34 +385,7 @@ impl ImportRun<'_> {
         };
         if options.source.is_some() {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
-            let notes = &mut memory.notes;
-            // A source may be imported by several commands, so each table keeps its own state.
-            for outline in self.export.outlines().iter().filter(|it| !matches!(it.verdict, ReadStatus::Unread(..))) {
-                let is_open = outline
-                    .table
-                    .as_ref()
-                    .is_some_and(|it| it.questions.are_deferred && !it.questions.table_problems.is_empty());
-                notes.tables.entry(pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
-            }
-            let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
-            notes.has_asked_by_values |=
-                memory.stored.notes.is_empty() || notes.tables.values().all(|table| table.has_deferred == Some(false));
-            match (has_deferred, memory.stored.open_titles.iter().any(|title| title == OPEN_QUESTIONS)) {
-                (true, false) => request.open_titles.push(OPEN_QUESTIONS.to_owned()),
-                (false, true) => request.close_titles.push(OPEN_QUESTIONS.to_owned()),
-                _ => {}
-            }
-            notes.corrections = self.export.corrections_for_next_export().merge_missing(&notes.corrections);
-            for outline in
-                self.ledger.accepted_parts.keys().filter_map(|part| self.export.outlines().get(*part as usize))
-            {
-                notes.tables.entry(pattern(outline)).and_modify(|table| table.was_imported = true);
-            }
-            while notes.tables.len() > TABLES_MAX {
-                let oldest =
-                    notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
-                notes.tables.remove(&oldest.unwrap_or_default());
-            }
+            memory.update_notes(&self.export, self.ledger.accepted_parts.keys().copied(), &mut request);
         }
         if self.ledger.report.stopped.is_some() {
             // The next import must not compare its export with an export that was not imported.

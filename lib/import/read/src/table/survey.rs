@@ -51,11 +51,8 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
         return Ok(TableSurvey::without_header(without_kind(fault, 0)));
     };
-    if let Some(data) = first.iter().position(header::is_data).filter(|_| header::is_data(&first[at])) {
-        let width = first.iter().map(|row| row.cells.len()).max().unwrap_or_default();
-        let cells = (1..=width).map(|nth| format!("Coluna {nth}")).collect();
-        first.insert(data, Row { line: first[data].line.saturating_sub(1), cells, ..Row::default() });
-        at = data;
+    if header::is_data(&first[at]) {
+        at = insert_numbered_header(&mut first);
     }
     let mut samples = first.split_off(at + 1);
     let header = &first[at];
@@ -129,6 +126,16 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
                 || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
     });
     Ok(TableSurvey { layout: Some(TableLayout { open_line, ..layout }), table, unread })
+}
+
+/// Gives a table without titles the header "Coluna 1", "Coluna 2", … above its first data row, and returns the header's index.
+fn insert_numbered_header(rows: &mut Vec<Row>) -> usize {
+    let index = rows.iter().position(header::is_data).unwrap_or_default();
+    let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or_default();
+    let cells = (1..=width).map(|nth| format!("Coluna {nth}")).collect();
+    let line = rows[index].line.saturating_sub(1);
+    rows.insert(index, Row { line, cells, ..Row::default() });
+    index
 }
 
 fn first_rows(rows: &mut dyn RowSource) -> io::Result<Vec<Row>> {
