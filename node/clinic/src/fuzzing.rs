@@ -56,7 +56,7 @@ pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<V
         Draft::Move { encaixe_reason, .. } => (encaixe_reason.into_iter().collect(), Vec::new()),
         Draft::State { reason, .. } | Draft::RevokeConsent { reason, .. } => (vec![reason], Vec::new()),
         Draft::WithdrawFile(_, reason) => (vec![reason], Vec::new()),
-        Draft::Service { service, .. } => (vec![service], Vec::new()),
+        Draft::BookingText { text, .. } => (vec![text], Vec::new()),
         Draft::Record { kind, document, .. } => (vec![kind], vec![document]),
         Draft::AmendRecord { reason, document, .. } => (vec![reason], vec![document]),
         Draft::WithdrawRecord { reason, .. } => (vec![reason], Vec::new()),

@@ -5,7 +5,7 @@ use crate::computers::accounts::{ComputerSecrets, FILE_VERSION};
 use crate::drafts::search_tokens::{REPLACES, replacement};
 use crate::imports::mask_digests;
 use crate::pipeline::Error;
-use crate::pipeline::booked_service::service_in_document;
+use crate::pipeline::booking_details::{corrected_texts, texts_in_document};
 use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 use crate::pipeline::frames::{Binding, CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, REASON_VERSION};
 use crate::pipeline::profiles;
@@ -14,6 +14,7 @@ use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};
 use crate::pipeline::{content, keys};
 use bytes::Bytes;
 use minicbor::Decode;
+use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject};
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::rows::{ImageRow, KeyOwner, PendingRow, PersonRow};
@@ -107,19 +108,21 @@ impl<'a> Plaintext<'a> {
         self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
     }
 
-    /// Decrypts the service of a booking. `corrected` is the correction in the wanted version, if any.
-    pub fn service(
+    /// Decrypts the texts of a booking. `corrections` are those of the wanted version.
+    pub fn texts(
         &self,
         id: AppointmentId,
         row: &rows::AppointmentRow,
-        corrected: Option<&rows::Correction>,
-    ) -> Result<String, Error> {
-        let decrypt =
-            |version, frame| self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame);
-        Ok(match corrected {
-            Some(service) => String::from_utf8_lossy(&decrypt(service.version, &service.text)?).into_owned(),
-            None => service_in_document(&decrypt(1, &row.content)?),
-        })
+        corrections: &BookingTexts<Option<rows::Correction>>,
+    ) -> Result<BookingTexts, Error> {
+        let decrypt = |version, frame: &_| {
+            self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
+        };
+        corrected_texts(
+            corrections,
+            || Ok(texts_in_document(&decrypt(1, &row.content)?)),
+            |correction| Ok(String::from_utf8_lossy(&decrypt(correction.version, &correction.text)?).into_owned()),
+        )
     }
 
     /// Returns the id that this cluster derives from a label.

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use plantao_net::time::find_zone;
+use plantao_node_clinic::pipeline::booking_details::TEXT_TITLES;
 use plantao_node_rules::ClusterTime;
 use plantao_node_store::storage::fs::create_dir_durably;
 use plantao_privacy::spreadsheets;
@@ -35,10 +36,8 @@ impl OutputFiles {
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
         output
             .line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social")?;
-        output.line(
-            AGENDA_TABLE,
-            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso;serviço",
-        )?;
+        let titles = "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso";
+        output.line(AGENDA_TABLE, format!("{titles};{}", TEXT_TITLES.0.join(";")))?;
         output
             .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;
         output.line(DOCUMENTS_TABLE, "path,patient_id,unit,kind,bytes,sha256,date,id,consent_id,name,remarks")?;

@@ -1,4 +1,4 @@
-//! Converts bookings and agenda queries.
+//! Converts bookings and agenda queries. No other module maps a booking's texts to their Protobuf fields.
 
 use super::days::AgendaDays;
 use super::vacancies::{FreeRoom, VacancyQuery};
@@ -7,10 +7,12 @@ use crate::grpc::convert::{
     time_after_1970, unit_id, wire,
 };
 use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
-use crate::pipeline::booked_service::SERVICE_CHARS_MAX;
+use crate::pipeline::booking_details::{TEXT_CHARS_MAX, TEXT_NAMES};
 use crate::pipeline::{Draft, Requests};
 use bytes::Bytes;
-use plantao_node_rules::clinic::agenda::{AmendAppointment, Block, BlockTime, BookingAmendment, Slot};
+use plantao_node_rules::clinic::agenda::{
+    AmendAppointment, Block, BlockTime, BookingAmendment, BookingTexts, Slot, TextKind,
+};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{AgendaCursor, AgendaOwner};
@@ -88,11 +90,12 @@ pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checke
 pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<Draft> {
     use plantao_proto::public::v1::amend_appointment_request::Amendment as Wire;
     let (id, seen_version) = (appointment_id("appointment_id", &request.appointment_id)?, request.seen_version);
+    let text_draft = |kind: TextKind, text: &str| {
+        line(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText { id, seen_version, text, kind })
+    };
     match &request.amendment {
         None => invalid("amendment", Phrase("request-missing")),
-        Some(Wire::Service(text)) => {
-            Ok(Draft::Service { id, seen_version, service: line("service", text, 0, SERVICE_CHARS_MAX)? })
-        }
+        Some(Wire::Service(text)) => text_draft(TextKind::Service, text),
         Some(Wire::Document(bytes)) => Ok(Draft::BookingDocument {
             id,
             seen_version,
@@ -108,6 +111,28 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<
         }
     }
 }
+
+pub(crate) fn imported_texts(booking: &v1::Booking) -> Checked<BookingTexts> {
+    Ok(BookingTexts([line("booking.service", &booking.service, 0, TEXT_CHARS_MAX)?]))
+}
+
+/// A message that has a field for each text of a booking.
+pub(crate) trait FromTexts {
+    /// Returns a message in which only the texts are set.
+    fn from_texts(texts: BookingTexts) -> Self;
+}
+
+macro_rules! impl_from_texts {
+    ($($message:ty),*) => {$(
+        impl FromTexts for $message {
+            fn from_texts(BookingTexts([service]): BookingTexts) -> Self {
+                Self { service, ..Self::default() }
+            }
+        }
+    )*};
+}
+
+impl_from_texts!(v1::Appointment, v1::AgendaItem, v1::AppointmentVersion, v1::EarlierVersion);
 
 pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::AppointmentState {
     use plantao_node_rules::command::AppointmentState as State;
@@ -130,11 +155,17 @@ pub(crate) fn wire_slot(slot: &Slot) -> v1::Slot {
     }
 }
 
-pub(crate) fn appointment(
+/// Converts a booking without its document and its texts.
+pub(crate) fn appointment(requests: &Requests, id: AppointmentId, row: &rows::AppointmentRow) -> v1::Appointment {
+    appointment_with_content(requests, id, row, Vec::new(), BookingTexts::default())
+}
+
+pub(crate) fn appointment_with_content(
     requests: &Requests,
     id: AppointmentId,
     row: &rows::AppointmentRow,
     document: Vec<u8>,
+    texts: BookingTexts,
 ) -> v1::Appointment {
     v1::Appointment {
         id: wire(id.as_bytes()),
@@ -145,7 +176,7 @@ pub(crate) fn appointment(
         version: requests.shown_version(Object::Appointment(id), row.version),
         document: document.into(),
         confirmed: row.confirmed_at.is_some(),
-        service: String::new(),
+        ..v1::Appointment::from_texts(texts)
     }
 }
 
@@ -217,16 +248,16 @@ pub(crate) fn days(
     AgendaDays { bookings, imported_encaixes, patients, blocks, has_more, gaps }: AgendaDays,
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
-    let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
+    let items = bookings.into_iter().map(|((id, row), texts, arrived_at)| {
         let contact = patients.get(&row.patient).cloned().unwrap_or_default();
         v1::AgendaItem {
-            appointment: Some(appointment(requests, id, &row, Vec::new())),
+            appointment: Some(appointment(requests, id, &row)),
             patient_name: contact.name,
             phones: contact.phones,
             patient_has_died: contact.has_died,
-            service,
             arrived_ms: arrived_at.map_or(0, ClusterTime::millis),
             is_imported_encaixe: imported_encaixes.contains(&id),
+            ..v1::AgendaItem::from_texts(texts)
         }
     });
     v1::OpenAgendaResponse {

@@ -7,7 +7,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
-use plantao_node_rules::clinic::agenda::{Block, Slot, blocks, check_in};
+use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, blocks, check_in};
 use plantao_node_rules::clinic::audit::{Action, Module, OPENED_AGENDA_MS_MAX, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
@@ -21,8 +21,8 @@ const CHANGES_MAX: usize = 256;
 
 #[derive(Default)]
 pub struct AgendaDays {
-    /// The bookings, each with its service, and with the arrival time while the patient is in the clinic.
-    pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
+    /// The bookings, each with its texts, and with the arrival time while the patient is in the clinic.
+    pub bookings: Vec<(Booking, BookingTexts, Option<ClusterTime>)>,
     /// The bookings that an import has made an encaixe (an overbooking).
     pub imported_encaixes: BTreeSet<AppointmentId>,
     pub patients: BTreeMap<PatientId, PatientContact>,
@@ -81,9 +81,9 @@ impl Agenda<'_> {
             if rows::is_erased(self.view(), row.patient)? {
                 continue;
             }
-            let mut service = String::new();
+            let mut texts = BookingTexts::default();
             if shows_names {
-                service = self.service_of(id, &row, row.service.as_ref())?;
+                texts = self.texts_of(id, &row, &row.corrections)?;
                 if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
                     unknown.insert(default_if_erased(self.contact_of(row.patient))?);
                 }
@@ -93,7 +93,7 @@ impl Agenda<'_> {
             }
             let is_here = row.state == AppointmentState::Arrived;
             let arrival = if is_here { check_in(self.view(), id, &row)? } else { None };
-            open.bookings.push(((id, row), service, arrival.map(|version| version.made_at.unwrap_or(version.at))));
+            open.bookings.push(((id, row), texts, arrival.map(|version| version.made_at.unwrap_or(version.at))));
             tokio::task::consume_budget().await;
         }
         Ok(open)

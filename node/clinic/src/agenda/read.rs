@@ -7,6 +7,7 @@ use crate::pipeline::read::{Booking, page_across_registrations};
 #[cfg(feature = "planted")]
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -14,7 +15,7 @@ use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use plantao_node_rules::{rows, *};
 
 impl Agenda<'_> {
-    /// Reads a booking. If `content` is set, includes its document and service, which need the permission to read patients.
+    /// Reads a booking. If `content` is set, includes its document and texts, which need the permission to read patients.
     ///
     /// # Errors
     /// See [`Error`].
@@ -23,20 +24,20 @@ impl Agenda<'_> {
         actor: &Actor,
         id: AppointmentId,
         content: bool,
-    ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
+    ) -> Result<(rows::AppointmentRow, Vec<u8>, BookingTexts), Error> {
         let row = rows::appointment(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.authorize_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
         let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
         if !content {
-            return Ok((row, Vec::new(), String::new()));
+            return Ok((row, Vec::new(), BookingTexts::default()));
         }
         // The document names the treatment, and often the patient.
         self.authorize_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
         self.audit_read(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
         let document = HiddenFields::new(self).document_for(actor, id, &row)?;
-        let service = self.service_of(id, &row, row.service.as_ref())?;
-        Ok((row, document, service))
+        let texts = self.texts_of(id, &row, &row.corrections)?;
+        Ok((row, document, texts))
     }
 
     /// Returns a page of an agenda without content, and its last booking if there may be more. A caller of one unit does not get

@@ -21,8 +21,8 @@ writes! {
     ) -> Result<Response<v1::GetAppointmentResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
-        let (row, document, service) = Agenda::new(&requests).appointment(&actor, id, request.get_ref().content).await.map_err(to_status)?;
-        let appointment = Some(v1::Appointment { service, ..convert::appointment(&requests, id, &row, document) });
+        let (row, document, texts) = Agenda::new(&requests).appointment(&actor, id, request.get_ref().content).await.map_err(to_status)?;
+        let appointment = Some(convert::appointment_with_content(&requests, id, &row, document, texts));
         let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetAppointmentResponse { as_of, appointment }))
     }
@@ -39,7 +39,7 @@ writes! {
         let interval = common::interval(message.from_ms, message.to_ms).map_err(to_status)?;
         let (found, last) = Agenda::new(&requests).agenda(&actor, of, interval, after, size).await.map_err(to_status)?;
         let next_page_token = last.as_ref().map(convert::agenda_token).unwrap_or_default();
-        let appointments = found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect();
+        let appointments = found.iter().map(|(id, row)| convert::appointment(&requests, *id, row)).collect();
         let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListAppointmentsResponse { as_of, appointments, next_page_token }))
     }
@@ -78,7 +78,7 @@ writes! {
         let (found, elsewhere) = Agenda::new(&requests).blocked_bookings(&actor, unit, &blocks).await.map_err(to_status)?;
         Ok(Response::new(v1::ListBlockedBookingsResponse {
             as_of: common::as_of(&reading, requests.node()),
-            appointments: found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect(),
+            appointments: found.iter().map(|(id, row)| convert::appointment(&requests, *id, row)).collect(),
             elsewhere: u32::try_from(elsewhere).unwrap_or(u32::MAX),
         }))
     }

@@ -126,7 +126,7 @@ impl Calls<'_> {
             Some(
                 Draft::Move { id, .. }
                 | Draft::State { id, .. }
-                | Draft::Service { id, .. }
+                | Draft::BookingText { id, .. }
                 | Draft::BookingDocument { id, .. },
             ) => Object::Appointment(*id),
             Some(Draft::Plain(Command::AmendAppointment(amend))) => Object::Appointment(amend.appointment),

@@ -110,9 +110,9 @@ impl Drafts<'_> {
                 let reason = self.encrypt_text(&key, binding, &reason);
                 Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
-            Draft::Service { id, seen_version, service } => {
-                self.amend_booking((id, seen_version), service.as_bytes(), clinic::agenda::BookingAmendment::Service)
-                    .await?
+            Draft::BookingText { id, seen_version, text, kind } => {
+                let amendment = |text| clinic::agenda::BookingAmendment::Text(text, kind);
+                self.amend_booking((id, seen_version), text.as_bytes(), amendment).await?
             }
             Draft::BookingDocument { id, seen_version, document } => {
                 let search_tokens = SearchTokens::new(self).tokens_of(&document)?;

@@ -85,7 +85,7 @@ impl Drafts<'_> {
             | Draft::WithdrawFile(..)
             | Draft::Move { .. }
             | Draft::State { .. }
-            | Draft::Service { .. }
+            | Draft::BookingText { .. }
             | Draft::AmendRecord { .. }
             | Draft::WithdrawRecord { .. }
             | Draft::RevokeConsent { .. } => None,

@@ -4,7 +4,6 @@ use super::write::ImportedBooking;
 use super::{Imports, ItemKind, RoleActors};
 use crate::drafts::hidden_fields::{HiddenFields, hide_columns};
 use crate::patients::PatientRegistry;
-use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::{DemographicsContent, Error, Requests};
 use plantao_import_words::columns::booking_details;
@@ -444,8 +443,8 @@ impl Comparer {
     ) -> Result<bool, Error> {
         let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
         Ok((kept.slot, kept.state) == (wanted.slot, wanted.state)
-            && BookingDetails::of_version(&kept)
-                .matches(&wanted.details, |text| self.requests.service_of(id, row, text))?)
+            && kept.confirmed_at.is_some() == wanted.details.is_confirmed
+            && self.requests.texts_of(id, row, &kept.corrections)? == wanted.details.texts)
     }
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the

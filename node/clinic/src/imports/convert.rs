@@ -9,7 +9,6 @@ use crate::grpc::convert;
 use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, cpf, document, line};
 use crate::pipeline::Draft;
-use crate::pipeline::booked_service::SERVICE_CHARS_MAX;
 use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::frames::ENCAIXE_REASON;
 use bytes::Bytes;
@@ -71,10 +70,7 @@ fn booking(booking: Option<&v1::Booking>) -> Checked<ImportedBooking> {
         patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
         slot: agenda::convert::slot(booking.slot.as_ref())?,
         state: agenda::convert::state(booking.state)?,
-        details: BookingDetails {
-            service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
-            is_confirmed: booking.confirmed,
-        },
+        details: BookingDetails { texts: agenda::convert::imported_texts(booking)?, is_confirmed: booking.confirmed },
     })
 }
 

@@ -6,6 +6,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::booking_details::BookingDetails;
 use data_encoding::HEXLOWER;
+use plantao_node_rules::clinic::agenda::TextKind;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, VersionAndMark};
 use plantao_node_rules::codec;
 use plantao_node_rules::command::Tag;
@@ -35,8 +36,14 @@ pub struct ErasedElsewhere<'a> {
 impl ImportedBooking {
     /// Returns a digest of everything that a source says about the booking. It is the same in every cluster.
     pub fn digest(&self) -> [u8; 32] {
-        let BookingDetails { service, is_confirmed } = &self.details;
-        Sha256::digest(codec::encode_row(&(self.slot, self.state, is_confirmed, service))).into()
+        let BookingDetails { texts, is_confirmed } = &self.details;
+        let service = &texts[TextKind::Service];
+        let mut digest = Sha256::new_with_prefix(codec::encode_row(&(self.slot, self.state, is_confirmed, service)));
+        // The digests are stored, so an empty text of a later kind must leave them as they are.
+        for kind in TextKind::ALL.into_iter().filter(|kind| *kind != TextKind::Service && !texts[*kind].is_empty()) {
+            digest.update(codec::encode_row(&(kind, &texts[kind])));
+        }
+        digest.finalize().into()
     }
 }
 

@@ -5,10 +5,10 @@ use crate::calls::Calls;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
+use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::frames::patient_binding;
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
-use plantao_node_rules::clinic::agenda::{BlockTime, PutAppointment, Slot};
+use plantao_node_rules::clinic::agenda::{BlockTime, BookingTexts, PutAppointment, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, MarkDetail};
 use plantao_node_rules::command::{AppointmentState, Sealed};
@@ -109,8 +109,7 @@ impl Imports<'_> {
                 } else {
                     self.seen_details(id, seen_version).await?
                 };
-                let changed = kept.map_or(ChangedDetails::ALL, |kept| kept.diff(&details));
-                let BookingDetails { service, is_confirmed } = details;
+                let BookingDetails { texts, is_confirmed } = details;
                 let is_first = is_new && !document.is_empty();
                 let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
                 let next = binding(seen_version.saturating_add(1));
@@ -121,7 +120,10 @@ impl Imports<'_> {
                     slot,
                     state,
                     is_confirmed,
-                    service: changed.service.then(|| self.encrypt_text(&key, next, &service)),
+                    texts: BookingTexts::from_fn(|kind| {
+                        let is_changed = kept.as_ref().is_none_or(|kept| kept.texts[kind] != texts[kind]);
+                        is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
+                    }),
                     overlap: Drafts::new(self).overlap(slot.unit, id, encaixe_reason).await?,
                     tokens: if is_first || is_later { SearchTokens::new(self).tokens_of(&document)? } else { None },
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
@@ -156,7 +158,6 @@ impl Imports<'_> {
     async fn seen_details(&self, id: AppointmentId, version: u32) -> Result<Option<BookingDetails>, Error> {
         let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);
-        both.map(|(seen, row)| BookingDetails::of_version(&seen).decrypt(|text| self.service_of(id, &row, text)))
-            .transpose()
+        both.map(|(seen, row)| self.details_of(id, &row, &seen)).transpose()
     }
 }

@@ -93,8 +93,8 @@ impl OutboxRequests<'_> {
             Draft::State { id, state, .. } => booking(*id, &|row| {
                 row.state == *state || (*state, row.state) == (AppointmentState::Arrived, AppointmentState::Closed)
             }),
-            Draft::Service { id, service, .. } => {
-                booking(*id, &|row| self.service_of(*id, row, row.service.as_ref()).is_ok_and(|now| now == *service))
+            Draft::BookingText { id, kind, text, .. } => {
+                booking(*id, &|row| self.texts_of(*id, row, &row.corrections).is_ok_and(|now| now[*kind] == *text))
             }
             Draft::BookingDocument { id, seen_version, .. } => booking(*id, &|row| row.version > *seen_version),
             Draft::Plain(Command::AmendAppointment(amend)) => booking(amend.appointment, &|row| {

@@ -1,6 +1,7 @@
 //! Converts results, pending items and the condition of the outbox.
 
 use crate::agenda;
+use crate::agenda::convert::FromTexts;
 use crate::audit;
 use crate::grpc::convert as common;
 use crate::grpc::convert::{Checked, invalid, optional, request_id, wire};
@@ -183,9 +184,8 @@ fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent)
     let PendingContent { author_name, contact, steps, wanted, current, holder, existing_patient, wanted_patient } =
         content;
     let current_changed_ms = current.as_ref().map_or(0, |(row, _)| row.changed_at.millis());
-    let current = current.zip(wanted.as_ref()).map(|((row, service), wanted)| v1::Appointment {
-        service,
-        ..agenda::convert::appointment(requests, wanted.id, &row, Vec::new())
+    let current = current.zip(wanted.as_ref()).map(|((row, texts), wanted)| {
+        agenda::convert::appointment_with_content(requests, wanted.id, &row, Vec::new(), texts)
     });
     Ok(v1::PendingContent {
         author_name,
@@ -211,8 +211,7 @@ fn wanted(wanted: RequestedBooking) -> v1::Appointment {
         state: agenda::convert::appointment_state(wanted.state).into(),
         encaixe: wanted.encaixe_reason.is_some(),
         confirmed: wanted.details.is_confirmed,
-        service: wanted.details.service,
-        ..v1::Appointment::default()
+        ..v1::Appointment::from_texts(wanted.details.texts)
     }
 }
 
@@ -259,7 +258,7 @@ fn step(requests: &Requests, entry: OutboxEntry) -> Checked<v1::PendingStep> {
             Draft::Unit { .. }
             | Draft::Practitioner { .. }
             | Draft::Room { .. }
-            | Draft::Service { .. }
+            | Draft::BookingText { .. }
             | Draft::WithdrawFile(..)
             | Draft::Plain(..)
             | Draft::Invite(..)

@@ -10,7 +10,7 @@ use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork};
 use crate::pipeline::provisional::requested_booking::RequestedBooking;
 use crate::pipeline::{DemographicsContent, Draft, Error, ImageContent};
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::agenda::Slot;
+use plantao_node_rules::clinic::agenda::{BookingTexts, Slot};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::command::ViaProgram;
@@ -45,8 +45,8 @@ pub(crate) struct PendingContent {
     pub contact: crate::agenda::days::PatientContact,
     pub steps: Vec<OutboxEntry>,
     pub wanted: Option<RequestedBooking>,
-    /// The cluster's current booking, with its service.
-    pub current: Option<(AppointmentRow, String)>,
+    /// The cluster's current booking, with its texts.
+    pub current: Option<(AppointmentRow, BookingTexts)>,
     pub holder: Option<SlotHolder>,
     pub existing_patient: Option<PatientId>,
     pub wanted_patient: Option<DemographicsContent>,
@@ -187,13 +187,13 @@ impl PendingItems<'_> {
         if let Object::Appointment(id) = row.object {
             content.wanted = self.requested_booking(id, &content.steps)?;
             content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();
-            // If the booking has moved to another unit, the item shows its time there, but not its service.
+            // If the booking has moved to another unit, the item shows its time there, but not its texts.
             if let Some(current) =
                 rows::appointment(self.view(), id)?.filter(|current| Some(current.patient) == row.patient)
             {
                 let is_own = current.slot.unit == row.unit;
-                let service = is_own.then(|| self.service_of(id, &current, current.service.as_ref())).transpose()?;
-                content.current = Some((current, service.unwrap_or_default()));
+                let texts = is_own.then(|| self.texts_of(id, &current, &current.corrections)).transpose()?;
+                content.current = Some((current, texts.unwrap_or_default()));
             }
         }
         if let Some((patient, _)) = content.holder.as_ref().and_then(|holder| holder.patient.as_ref()) {

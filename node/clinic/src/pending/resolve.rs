@@ -220,7 +220,7 @@ fn resolve_id_conflict(item: &PendingRow, mut draft: Draft) -> Draft {
         | Draft::Book { .. }
         | Draft::Move { .. }
         | Draft::State { .. }
-        | Draft::Service { .. }
+        | Draft::BookingText { .. }
         | Draft::WithdrawFile(..)
         | Draft::Plain(..)
         | Draft::Invite(..)

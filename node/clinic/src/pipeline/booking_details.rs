@@ -1,89 +1,111 @@
 //! A booking's details: the fields that somebody can correct without changing the booking's slot or state.
 //!
-//! The outbox, the undo and the import compare and change the details through this module.
-//! The booking's document is no detail, because it is large and is decrypted only on request.
+//! The details are the confirmation and one text of each [`TextKind`]. The booking's first document gives each text, until
+//! somebody corrects it. The document itself is no detail, because it is large and is decrypted only on request.
 
-use super::booked_service::service_in_document;
-use crate::pipeline::{Draft, Error};
-use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment};
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::{Draft, Error, Requests};
+use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment, BookingTexts, TextKind};
 use plantao_node_rules::rows::{AppointmentRow, AppointmentVersionRow, Correction};
 use plantao_node_rules::{AppointmentId, Command};
+use plantao_node_store::crypto::Kind;
 
-/// The details of one version of a booking. `Text` is plaintext, or a [`StoredText`] for details that were not decrypted.
+/// A booking's card in the agenda has no room for a longer text.
+pub(crate) const TEXT_CHARS_MAX: usize = 80;
+/// The name of each text in JSON and in errors.
+pub const TEXT_NAMES: BookingTexts<&str> = BookingTexts(["service"]);
+/// The title of each text's column in a spreadsheet.
+pub const TEXT_TITLES: BookingTexts<&str> = BookingTexts(["serviço"]);
+
+/// Returns the texts that a FHIR `Appointment` gives.
+pub(crate) fn texts_in_document(document: &[u8]) -> BookingTexts {
+    let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
+    BookingTexts::from_fn(|kind| {
+        let text = match kind {
+            TextKind::Service => {
+                let service = &fhir["serviceType"][0];
+                service["text"].as_str().or(service["coding"][0]["display"].as_str()).or(fhir["description"].as_str())
+            }
+        };
+        text.unwrap_or_default().chars().take(TEXT_CHARS_MAX).collect()
+    })
+}
+
+/// Returns the texts of one version of a booking. Calls `original` only if some text has no correction.
+pub(crate) fn corrected_texts(
+    corrections: &BookingTexts<Option<Correction>>,
+    original: impl FnOnce() -> Result<BookingTexts, Error>,
+    decrypt: impl Fn(&Correction) -> Result<String, Error>,
+) -> Result<BookingTexts, Error> {
+    let mut texts = if corrections.0.iter().all(Option::is_some) { BookingTexts::default() } else { original()? };
+    for (kind, correction) in corrections.present() {
+        texts[kind] = decrypt(correction)?;
+    }
+    Ok(texts)
+}
+
+impl Requests {
+    /// Decrypts a booking's current document. The caller has checked the permission and audited the read.
+    pub(crate) fn document_of(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
+        let (version, frame) = row.document_frame(row.document.as_ref());
+        self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
+    }
+
+    /// Decrypts a booking's texts. `corrections` are those of the wanted version. The caller has checked the permission and
+    /// audited the read.
+    pub(crate) fn texts_of(
+        &self,
+        id: AppointmentId,
+        row: &AppointmentRow,
+        corrections: &BookingTexts<Option<Correction>>,
+    ) -> Result<BookingTexts, Error> {
+        let open = |version, frame: &_| {
+            default_if_erased(self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame))
+        };
+        corrected_texts(
+            corrections,
+            || Ok(texts_in_document(&open(1, &row.content)?)),
+            |correction| String::from_utf8(open(correction.version, &correction.text)?).map_err(|_| Error::Damaged),
+        )
+    }
+
+    /// Like [`Self::texts_of`], but returns all details of `version`.
+    pub(crate) fn details_of(
+        &self,
+        id: AppointmentId,
+        row: &AppointmentRow,
+        version: &AppointmentVersionRow,
+    ) -> Result<BookingDetails, Error> {
+        let texts = self.texts_of(id, row, &version.corrections)?;
+        Ok(BookingDetails { texts, is_confirmed: version.confirmed_at.is_some() })
+    }
+}
+
+/// The details of one version of a booking, in plaintext.
 #[derive(Clone, PartialEq, Eq)]
-pub struct BookingDetails<Text = String> {
-    pub service: Text,
+pub struct BookingDetails {
+    pub texts: BookingTexts,
     /// Whether the patient has confirmed the booking.
     pub is_confirmed: bool,
 }
 
-/// An encrypted correction, or `None` while the text of the booking's first document holds.
-pub type StoredText<'a> = Option<&'a Correction>;
-
 /// A set of details.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct ChangedDetails {
-    pub(crate) service: bool,
+    pub(crate) texts: BookingTexts<bool>,
     pub(crate) confirmation: bool,
-}
-
-impl ChangedDetails {
-    pub(crate) const ALL: Self = Self { service: true, confirmation: true };
-
-    pub(crate) fn is_empty(self) -> bool {
-        self == Self::default()
-    }
-
-    pub(crate) fn union(self, other: Self) -> Self {
-        Self { service: self.service || other.service, confirmation: self.confirmation || other.confirmation }
-    }
-}
-
-impl<Text: PartialEq> BookingDetails<Text> {
-    /// Returns the details in which the two differ.
-    pub(crate) fn diff(&self, other: &Self) -> ChangedDetails {
-        ChangedDetails { service: self.service != other.service, confirmation: self.is_confirmed != other.is_confirmed }
-    }
-}
-
-impl<'a> BookingDetails<StoredText<'a>> {
-    pub(crate) fn of_row(row: &'a AppointmentRow) -> Self {
-        Self { service: row.service.as_ref(), is_confirmed: row.confirmed_at.is_some() }
-    }
-
-    pub fn of_version(version: &'a AppointmentVersionRow) -> Self {
-        Self { service: version.service.as_ref(), is_confirmed: version.confirmed_at.is_some() }
-    }
-
-    /// # Errors
-    /// `decrypt_service` fails.
-    pub fn decrypt(
-        self,
-        decrypt_service: impl FnOnce(StoredText<'a>) -> Result<String, Error>,
-    ) -> Result<BookingDetails, Error> {
-        Ok(BookingDetails { service: decrypt_service(self.service)?, is_confirmed: self.is_confirmed })
-    }
-
-    /// Whether these are the wanted details. Nothing is decrypted if the confirmations already differ.
-    pub(crate) fn matches(
-        self,
-        wanted: &BookingDetails,
-        decrypt_service: impl FnOnce(StoredText<'a>) -> Result<String, Error>,
-    ) -> Result<bool, Error> {
-        Ok(self.is_confirmed == wanted.is_confirmed && self.decrypt(decrypt_service)? == *wanted)
-    }
 }
 
 impl BookingDetails {
     /// Returns the details of a booking that is made with this document.
     pub(crate) fn of_new_booking(document: &[u8]) -> Self {
-        Self { service: service_in_document(document), is_confirmed: false }
+        Self { texts: texts_in_document(document), is_confirmed: false }
     }
 
     /// Sets the detail that the draft amends, if any, and adds it to `changed` even if its value stays the same.
     pub(crate) fn apply(&mut self, draft: &Draft, changed: &mut ChangedDetails) {
         match draft {
-            Draft::Service { service, .. } => (self.service, changed.service) = (service.clone(), true),
+            Draft::BookingText { kind, text, .. } => (self.texts[*kind], changed.texts[*kind]) = (text.clone(), true),
             Draft::Plain(Command::AmendAppointment(AmendAppointment {
                 amendment: BookingAmendment::Confirmed(is_confirmed),
                 ..
@@ -99,13 +121,10 @@ impl BookingDetails {
         seen_version: u32,
         changed: ChangedDetails,
     ) -> impl Iterator<Item = Draft> {
-        let Self { service, is_confirmed } = self;
-        let amendment = BookingAmendment::Confirmed(is_confirmed);
+        let amendment = BookingAmendment::Confirmed(self.is_confirmed);
         let confirm = Command::AmendAppointment(AmendAppointment { appointment: id, seen_version, amendment });
-        let drafts = [
-            changed.service.then_some(Draft::Service { id, seen_version, service }),
-            changed.confirmation.then_some(Draft::Plain(confirm)),
-        ];
-        drafts.into_iter().flatten()
+        let texts = TextKind::ALL.into_iter().zip(self.texts.0).filter(move |(kind, _)| changed.texts[*kind]);
+        let corrections = texts.map(move |(kind, text)| Draft::BookingText { id, seen_version, text, kind });
+        corrections.chain(changed.confirmation.then_some(Draft::Plain(confirm)))
     }
 }

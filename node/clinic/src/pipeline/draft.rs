@@ -114,9 +114,9 @@ pub enum Draft {
         #[n(3)]
         reason: String,
     },
-    /// Changes the service of a booking.
+    /// Corrects a text of a booking.
     #[n(8)]
-    Service {
+    BookingText {
         #[n(0)]
         id: AppointmentId,
         /// The version that the caller saw.
@@ -124,7 +124,9 @@ pub enum Draft {
         seen_version: u32,
         /// May be empty.
         #[n(2)]
-        service: String,
+        text: String,
+        #[n(3)]
+        kind: agenda::TextKind,
     },
     /// Replaces the document of a booking.
     #[n(31)]
@@ -273,7 +275,7 @@ impl Draft {
             Self::State { id, seen_version, .. } => {
                 change(OutboxAction::ChangeState, Object::Appointment(id), seen_version)
             }
-            Self::Service { id, seen_version, .. } => {
+            Self::BookingText { id, seen_version, .. } => {
                 change(OutboxAction::AmendBooking, Object::Appointment(id), seen_version)
             }
             Self::BookingDocument { id, seen_version, .. } => CommandDescription {

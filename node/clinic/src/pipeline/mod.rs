@@ -11,7 +11,6 @@
 
 pub(super) mod batch;
 pub mod board;
-pub(crate) mod booked_service;
 pub mod booking_details;
 pub mod caller;
 pub(super) mod client_clock;

@@ -20,6 +20,7 @@ use crate::records::chart::ChartRecord;
 use futures_util::future::try_join_all;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::base::view::Order::Ascending;
+use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::rows::{
     AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
@@ -83,8 +84,8 @@ impl CopyCursor {
 pub enum CopyItem {
     Patient(DecryptedPatient),
     Access(Access),
-    /// A booking with its document and its service.
-    Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, String),
+    /// A booking with its document and its texts.
+    Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, BookingTexts),
     Consent(ConsentId, rows::ConsentRow, Vec<u8>),
     Record(ChartRecord),
     File(ImageId, ImageRow, ImageContent),
@@ -93,8 +94,8 @@ pub enum CopyItem {
 /// A version that was replaced.
 pub enum EarlierVersion {
     Registration(ClusterTime, DemographicsContent),
-    /// A booking's version with its service.
-    Booking(rows::AppointmentVersionRow, String),
+    /// A booking's version with its texts.
+    Booking(rows::AppointmentVersionRow, BookingTexts),
 }
 
 impl CopyItem {
@@ -157,8 +158,8 @@ impl Privacy<'_> {
             CopyItem::Booking(id, row, ..) => {
                 for version in before(row.version) {
                     let Some(kept) = rows::appointment_version(self.view(), *id, version)? else { continue };
-                    let service = self.service_of(*id, row, kept.service.as_ref())?;
-                    all.push(EarlierVersion::Booking(kept, service));
+                    let texts = self.texts_of(*id, row, &kept.corrections)?;
+                    all.push(EarlierVersion::Booking(kept, texts));
                 }
             }
             _ => {}
@@ -238,9 +239,9 @@ impl Privacy<'_> {
                 let id = AppointmentId::from_bytes(id);
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
                 let document = self.document_of(id, &row)?;
-                let service = self.service_of(id, &row, row.service.as_ref())?;
+                let texts = self.texts_of(id, &row, &row.corrections)?;
                 let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
-                (CopyItem::Booking(id, row, document, service), size)
+                (CopyItem::Booking(id, row, document, texts), size)
             }
             Section::Consents => {
                 let id = ConsentId::from_bytes(id);

@@ -136,9 +136,9 @@ fn selected(
     let content = match content {
         SelectedContent::Gone => None,
         SelectedContent::Patient(open) => Some(Wire::Patient(patients::convert::patient(requests, open))),
-        SelectedContent::Booking { row, document, service } => {
-            let booking = agenda::convert::appointment(requests, AppointmentId::from_bytes(id), &row, document);
-            Some(Wire::Appointment(v1::Appointment { service, ..booking }))
+        SelectedContent::Booking { row, document, texts } => {
+            let id = AppointmentId::from_bytes(id);
+            Some(Wire::Appointment(agenda::convert::appointment_with_content(requests, id, &row, document, texts)))
         }
         SelectedContent::Block(resource, block) => {
             agenda::convert::blocks(vec![(resource, block, String::new())]).pop().map(Wire::Block)

@@ -178,12 +178,12 @@ impl Programs<'_> {
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
                 let document = HiddenFields::new(self).document_for(actor, id, &row)?;
-                let service = self.service_of(id, &row, row.service.as_ref())?;
+                let texts = self.texts_of(id, &row, &row.corrections)?;
                 (
                     ResourceType::Appointment,
                     row.version,
                     row.changed_at,
-                    SelectedContent::Booking { row, document, service },
+                    SelectedContent::Booking { row, document, texts },
                 )
             }
             Object::Record(id) => {

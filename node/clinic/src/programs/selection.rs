@@ -3,7 +3,7 @@
 use crate::outbox::gaps::Gap;
 use crate::pipeline::{DecryptedPatient, DecryptedRecord, ImageContent};
 use plantao_node_rules::base::view::Order;
-use plantao_node_rules::clinic::agenda::Block;
+use plantao_node_rules::clinic::agenda::{Block, BookingTexts};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::{ObjectKind, Resource};
@@ -153,7 +153,7 @@ pub struct SelectedObject {
 pub enum SelectedContent {
     Gone,
     Patient(DecryptedPatient),
-    Booking { row: AppointmentRow, document: Vec<u8>, service: String },
+    Booking { row: AppointmentRow, document: Vec<u8>, texts: BookingTexts },
     Block(Resource, Block),
     Record(DecryptedRecord),
     Consent(ConsentRow, Vec<u8>),

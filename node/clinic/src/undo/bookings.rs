@@ -7,7 +7,6 @@ use super::plan::{
     find_target,
 };
 use super::scope::UndoScope;
-use crate::pipeline::booking_details::BookingDetails;
 use plantao_node_rules::clinic::agenda::{
     BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, is_retired, restore_conflicts,
 };
@@ -50,8 +49,8 @@ pub(super) fn compare(
         UndoTarget::Version { to, later } => {
             let kept = rows::appointment_version(view, id, to)?;
             let is_amended = kept.as_ref().is_some_and(|kept| {
-                let changed = BookingDetails::of_version(kept).diff(&BookingDetails::of_row(&row));
-                !changed.is_empty() || kept.document != row.document
+                (&kept.corrections, &kept.document, kept.confirmed_at.is_some())
+                    != (&row.corrections, &row.document, row.confirmed_at.is_some())
             });
             match kept.as_ref().map(BookingState::from) {
                 None => (UndoStep::Leave(UndoObstacle::NotKept), None, None),

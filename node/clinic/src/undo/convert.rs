@@ -5,6 +5,7 @@ use super::{
     UndoRequest, UndoScope, UndoStep, UndoSubject,
 };
 use crate::agenda;
+use crate::agenda::convert::FromTexts;
 use crate::audit;
 use crate::audit::unit_changes::UnitChanges;
 use crate::grpc::convert as common;
@@ -103,9 +104,9 @@ pub(super) fn history(
         is_imported_encaixe: one.is_imported_encaixe,
         author_name: author_names.get(&one.row.by).cloned().unwrap_or_default(),
         confirmed: one.row.confirmed_at.is_some(),
-        service: one.service,
         reason: one.reason,
         restored_version: one.row.from_version.unwrap_or(0),
+        ..v1::AppointmentVersion::from_texts(one.texts)
     });
     v1::ListAppointmentVersionsResponse {
         as_of,

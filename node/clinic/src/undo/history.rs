@@ -4,6 +4,7 @@ use super::Undo;
 use crate::pipeline::Error;
 use crate::pipeline::frames::Binding;
 use crate::pipeline::read::sees_agenda_texts;
+use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -20,8 +21,8 @@ pub struct BookingVersion {
     pub row: AppointmentVersionRow,
     /// The reason for this change. It is empty if none was given, or if the caller may not read patients.
     pub reason: String,
-    /// The service. It is empty if the caller may not read patients.
-    pub service: String,
+    /// The texts are empty if the caller may not read patients.
+    pub texts: BookingTexts,
     /// Whether the booking is an encaixe with the reason that an import gives.
     pub is_imported_encaixe: bool,
 }
@@ -60,17 +61,17 @@ impl Undo<'_> {
             if check_access(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == AccessDecision::Denied {
                 continue;
             }
-            let (mut reason, mut service) = Default::default();
+            let (mut reason, mut texts) = Default::default();
             if sees_agenda_texts(actor, kept.slot.unit) {
                 reason = self.reason_of_change(row.patient, id, version, &kept)?;
-                service = self.service_of(id, &row, kept.service.as_ref())?;
+                texts = self.texts_of(id, &row, &kept.corrections)?;
             }
             versions.push(BookingVersion {
                 version: self.shown_version(Object::Appointment(id), version),
                 is_imported_encaixe: self.is_imported_encaixe(kept.slot.unit, id, kept.encaixe.as_ref()),
                 row: kept,
                 reason,
-                service,
+                texts,
             });
         }
         Ok(BookingHistory { patient: row.patient, versions, older_missing: oldest > 1 })

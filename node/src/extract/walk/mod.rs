@@ -23,6 +23,7 @@ use plantao_node_clinic::pipeline::booking_details::BookingDetails;
 use plantao_node_clinic::pipeline::{DemographicsContent, Error};
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
+use plantao_node_rules::clinic::agenda::TextKind;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::{AppointmentState, Sealed};
 use plantao_node_rules::model::outcome::Resource;
@@ -297,7 +298,8 @@ impl<'a> Extractor<'a> {
         let stored = open(self, row.document_frame(row.document.as_ref()))?;
         let resource = |walk: &Self, then: &rows::AppointmentVersionRow| {
             let slot = then.slot;
-            let service = then.service.as_ref().map(|it| open(walk, (it.version, &it.text))).transpose()?;
+            let service = then.corrections[TextKind::Service].as_ref();
+            let service = service.map(|it| open(walk, (it.version, &it.text))).transpose()?;
             let practitioner = &walk.directory_entry(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
             let room = &walk.directory_entry(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
             let booking = plantao_fhir::Booking {
@@ -330,7 +332,7 @@ impl<'a> Extractor<'a> {
         let encaixe =
             row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
         let zone = self.out.zone(rows::unit_zone(view, slot.unit)?.as_deref());
-        let cells: [&str; 12] = [
+        let cells: [&str; 11] = [
             &local_time(slot.interval.start, &zone),
             &local_time(slot.interval.end, &zone),
             &self.directory_entry(prefix::UNIT, slot.unit.as_bytes())?.name,
@@ -342,14 +344,14 @@ impl<'a> Extractor<'a> {
             &String::from_utf8_lossy(encaixe.as_deref().map_or(&[], Vec::as_slice)),
             &uuid(id),
             zone.iana_name().unwrap_or_default(),
-            &self.plain.service(appointment, row, row.service.as_ref())?,
         ];
-        self.out.row(AGENDA_TABLE, &cells)?;
+        let texts = self.plain.texts(appointment, row, &row.corrections)?;
+        self.out.row(AGENDA_TABLE, &Vec::from_iter(cells.into_iter().chain(texts.0.iter().map(String::as_str))))?;
         if let Some(imported) = self.imported(ImportSubject::Booking(appointment))?
             && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
         {
-            let details =
-                BookingDetails::of_version(&then).decrypt(|text| self.plain.service(appointment, row, text))?;
+            let texts = self.plain.texts(appointment, row, &then.corrections)?;
+            let details = BookingDetails { texts, is_confirmed: then.confirmed_at.is_some() };
             let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
             self.origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
         }

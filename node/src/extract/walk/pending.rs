@@ -6,6 +6,7 @@ use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_fhir::purpose_code;
 use plantao_json::{Object, object};
+use plantao_node_clinic::pipeline::booking_details::TEXT_NAMES;
 use plantao_node_clinic::pipeline::provisional::entry::OutboxEntry;
 use plantao_node_clinic::pipeline::{DemographicsContent, Draft, Error};
 use plantao_node_rules::Command;
@@ -14,6 +15,7 @@ use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::rows::{PendingRow, prefix};
 use plantao_node_store::storage::fs::create_dir_durably;
+use std::collections::BTreeMap;
 
 const FOLDER: &str = "pending";
 
@@ -79,7 +81,9 @@ impl Extractor<'_> {
                 state: &str = state_in_portuguese(*state),
                 reason: &str = reason,
             },
-            Draft::Service { id, service, .. } => object! { booking: String = id.to_string(), service: &str = service },
+            Draft::BookingText { id, kind, text, .. } => {
+                Object::new(&BTreeMap::from([("booking", &id.to_string()), (TEXT_NAMES[*kind], text)]))
+            }
             Draft::Plain(Command::AmendAppointment(amend)) => {
                 let is_confirmed = amend.amendment == BookingAmendment::Confirmed(true);
                 object! { booking: String = amend.appointment.to_string(), confirmed: bool = is_confirmed }
@@ -151,7 +155,7 @@ fn document(draft: &Draft) -> &[u8] {
         | Draft::Room { .. }
         | Draft::Move { .. }
         | Draft::State { .. }
-        | Draft::Service { .. }
+        | Draft::BookingText { .. }
         | Draft::WithdrawRecord { .. }
         | Draft::RevokeConsent { .. }
         | Draft::WithdrawFile(..)

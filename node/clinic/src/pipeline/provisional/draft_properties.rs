@@ -29,7 +29,7 @@ impl Draft {
             | Self::Patient { .. }
             | Self::AmendPatient { .. }
             | Self::State { .. }
-            | Self::Service { .. }
+            | Self::BookingText { .. }
             | Self::Record { .. }
             | Self::AmendRecord { .. }
             | Self::WithdrawRecord { .. }
@@ -56,7 +56,7 @@ impl Draft {
             Self::AmendPatient { seen_version, .. }
             | Self::Move { seen_version, .. }
             | Self::State { seen_version, .. }
-            | Self::Service { seen_version, .. }
+            | Self::BookingText { seen_version, .. }
             | Self::AmendRecord { seen_version, .. }
             | Self::RevokeConsent { seen_version, .. } => *seen_version = version,
             Self::WithdrawRecord { seen_version, document_of, .. } => {
@@ -164,8 +164,13 @@ mod tests {
             Command::ChangeAppointmentState(ChangeAppointmentState {
                 appointment: id, seen_version, state, ..
             }) => Draft::State { id, seen_version, state, reason },
-            Command::AmendAppointment(amend) if matches!(amend.amendment, BookingAmendment::Service(_)) => {
-                Draft::Service { id: amend.appointment, seen_version: amend.seen_version, service: String::new() }
+            Command::AmendAppointment(amend) if let BookingAmendment::Text(_, kind) = amend.amendment => {
+                Draft::BookingText {
+                    id: amend.appointment,
+                    seen_version: amend.seen_version,
+                    text: String::new(),
+                    kind,
+                }
             }
             Command::AmendAppointment(amend) if matches!(amend.amendment, BookingAmendment::Document(..)) => {
                 Draft::BookingDocument { id: amend.appointment, seen_version: amend.seen_version, document }

@@ -1,12 +1,12 @@
 //! A pending booking: the state that the unit wanted, and the requests that reach it.
 
-use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
+use crate::pipeline::booking_details::{BookingDetails, ChangedDetails, texts_in_document};
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::{Draft, Error, Requests};
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::agenda::Slot;
+use plantao_node_rules::clinic::agenda::{BookingTexts, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::{AppointmentRow, Occupancy, PAGE_ROWS_MAX};
@@ -49,7 +49,7 @@ impl RequestedBooking {
             Draft::State { state, reason, .. } => {
                 (self.state, self.state_reason, self.changed.state) = (*state, reason.clone(), true)
             }
-            Draft::Service { .. } | Draft::Plain(..) => self.details.apply(draft, &mut self.changed.details),
+            Draft::BookingText { .. } | Draft::Plain(..) => self.details.apply(draft, &mut self.changed.details),
             Draft::Unit { .. }
             | Draft::Practitioner { .. }
             | Draft::Room { .. }
@@ -124,7 +124,9 @@ impl RequestedBooking {
         }
         let mut changed = self.changed.details;
         if is_replaced {
-            changed = changed.union(self.details.diff(&BookingDetails::of_new_booking(&self.document)));
+            let original = texts_in_document(&self.document);
+            changed.texts =
+                BookingTexts::from_fn(|kind| changed.texts[kind] || self.details.texts[kind] != original[kind]);
         }
         // A confirmation is sent only if the unit recorded it, and only while the patient is still expected.
         changed.confirmation = self.changed.details.confirmation && self.state == AppointmentState::Booked;
@@ -166,7 +168,7 @@ impl Requests {
                     let document = default_if_erased(self.document_of(id, &row))?;
                     RequestedBooking {
                         state: seen.state,
-                        details: BookingDetails::of_version(&seen).decrypt(|text| self.service_of(id, &row, text))?,
+                        details: self.details_of(id, &row, &seen)?,
                         ..new(row.patient, seen.slot, document)
                     }
                 }

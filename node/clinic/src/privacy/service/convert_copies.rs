@@ -4,6 +4,7 @@ use super::PrivacyOfficerServices;
 use super::convert_access::actors_with_access;
 use super::convert_duties::{name, page_of_rows, time_or_now};
 use crate::agenda;
+use crate::agenda::convert::FromTexts;
 use crate::audit;
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, patient_id, role, wire};
@@ -187,8 +188,8 @@ fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
     Ok(match item {
         CopyItem::Patient(open) => Item::Patient(patients::convert::patient(requests, open)),
         CopyItem::Access(access) => Item::Access(audit::convert::access(access)),
-        CopyItem::Booking(id, row, document, service) => {
-            Item::Appointment(v1::Appointment { service, ..agenda::convert::appointment(requests, id, &row, document) })
+        CopyItem::Booking(id, row, document, texts) => {
+            Item::Appointment(agenda::convert::appointment_with_content(requests, id, &row, document, texts))
         }
         CopyItem::Consent(id, row, document) => {
             Item::Consent(patients::consents::convert::consent(requests, id, &row, document))
@@ -208,12 +209,11 @@ fn wire_earlier(version: EarlierVersion) -> v1::EarlierVersion {
             demographics: Some(patients::convert::demographics(content)),
             ..Default::default()
         },
-        EarlierVersion::Booking(row, service) => v1::EarlierVersion {
+        EarlierVersion::Booking(row, texts) => v1::EarlierVersion {
             written_ms: row.at.millis(),
-            demographics: None,
             slot: Some(agenda::convert::wire_slot(&row.slot)),
             state: agenda::convert::appointment_state(row.state).into(),
-            service,
+            ..v1::EarlierVersion::from_texts(texts)
         },
     }
 }

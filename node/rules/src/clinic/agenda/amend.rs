@@ -1,21 +1,19 @@
-//! Corrections of a booking that change neither its slot nor its state: the service, the document, and whether the patient has confirmed.
+//! Corrections of a booking that change neither its slot nor its state: a text, the document, and whether the patient has confirmed.
 
 use super::commands::load_at_version;
 use super::rows::{self, AppointmentRow, Correction};
+use super::texts::{TextKind, check_text};
 use crate::base::id::AppointmentId;
 use crate::base::view::{View, ViewFault};
 use crate::clinic::identifiers;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
-use crate::model::limits::{check_contents, require};
-use crate::model::outcome::{Field, Rejection};
+use crate::model::limits::check_contents;
+use crate::model::outcome::Rejection;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
-
-/// Fits 80 four-byte characters after padding and encryption.
-pub(super) const SERVICE_BYTES_MAX: usize = 1_024;
 
 /// Gives a booking a new version that differs in one detail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -32,10 +30,9 @@ pub struct AmendAppointment {
 /// The detail that changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum BookingAmendment {
-    /// The service that the patient is booked for, encrypted for the new version; empty for none. A finished booking can be
-    /// corrected too.
+    /// A text, encrypted for the new version; empty for none. A finished booking can be corrected too.
     #[n(0)]
-    Service(#[n(0)] Sealed),
+    Text(#[n(0)] Sealed, #[n(1)] TextKind),
     /// Whether the patient has confirmed the booking. This can change only in the state `Booked`.
     #[n(1)]
     Confirmed(#[n(0)] bool),
@@ -55,12 +52,16 @@ impl Rule for AmendAppointment {
     }
 
     fn level(&self) -> u32 {
-        if matches!(self.amendment, BookingAmendment::Document(..)) { LEVEL_7 } else { LEVEL_5 }
+        match self.amendment {
+            BookingAmendment::Text(_, kind) => kind.level(),
+            BookingAmendment::Confirmed(_) => LEVEL_5,
+            BookingAmendment::Document(..) => LEVEL_7,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.amendment {
-            BookingAmendment::Service(text) => require(text.0.len() <= SERVICE_BYTES_MAX, Field::Content),
+            BookingAmendment::Text(text, _) => check_text(text),
             BookingAmendment::Confirmed(_) => Ok(()),
             BookingAmendment::Document(text, _) => check_contents(&[text]),
         }
@@ -71,9 +72,10 @@ impl Rule for AmendAppointment {
         let version = before.version.saturating_add(1);
         let mut after =
             AppointmentRow { version, changed_at: context.at, changed_by: context.actor.id, ..before.clone() };
+        let correction = |text: &Sealed| Correction { version, text: text.clone() };
         match &self.amendment {
-            BookingAmendment::Service(text) => after.service = Some(Correction { version, text: text.clone() }),
-            BookingAmendment::Document(text, _) => after.document = Some(Correction { version, text: text.clone() }),
+            BookingAmendment::Text(text, kind) => after.corrections[*kind] = Some(correction(text)),
+            BookingAmendment::Document(text, _) => after.document = Some(correction(text)),
             BookingAmendment::Confirmed(is_confirmed) if *is_confirmed == before.confirmed_at.is_some() => {
                 return Ok(Effects::unchanged(before.version));
             }

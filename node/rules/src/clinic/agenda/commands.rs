@@ -2,6 +2,7 @@
 
 use super::rows::{self, AppointmentRow, Occupancy};
 use super::slot::{self, Overlap, Slot};
+use super::texts::BookingTexts;
 use super::vacancy::{check_directory_entries, check_vacancy};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
@@ -80,7 +81,7 @@ impl Rule for Book {
             changed_by: context.actor.id,
             content: self.content.clone(),
             state_reason: None,
-            service: None,
+            corrections: BookingTexts::default(),
             confirmed_at: None,
             document: None,
         };

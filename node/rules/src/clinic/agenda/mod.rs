@@ -22,6 +22,7 @@ mod restore;
 mod rights;
 pub(crate) mod rows;
 mod slot;
+mod texts;
 mod unit_blocks;
 mod vacancy;
 
@@ -37,4 +38,7 @@ pub use overlap::first_overlap;
 pub use put::PutAppointment;
 pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, ReturnAppointments};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
-pub use vacancy::{SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot};
+pub use texts::{BookingTexts, TextKind};
+pub use vacancy::{
+    SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot,
+};

@@ -1,9 +1,9 @@
-//! Sets a booking to match the source of an import: slot, state, confirmation, service and document, all in one version. The life
+//! Sets a booking to match the source of an import: slot, state, confirmation, texts and document, all in one version. The life
 //! cycle is not enforced, because the source system already went through its steps.
 
-use super::amend::SERVICE_BYTES_MAX;
 use super::rows::{self, AppointmentRow, Correction};
 use super::slot::{self, Overlap, Slot};
+use super::texts::{BookingTexts, check_text};
 use super::vacancy::{check_directory_entries, check_vacancy, takes_slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::view::{View, ViewFault};
@@ -35,9 +35,9 @@ pub struct PutAppointment {
     /// The patient has confirmed the booking.
     #[n(5)]
     pub is_confirmed: bool,
-    /// Encrypted for the new version. `None` keeps the service of the booking or of its document.
+    /// Encrypted for the new version. `None` keeps the text of the booking or of its document.
     #[n(6)]
-    pub service: Option<Sealed>,
+    pub texts: BookingTexts<Option<Sealed>>,
     /// Whether the booking may overlap others. An *encaixe* that keeps its slot remains an *encaixe*.
     #[n(7)]
     pub overlap: Overlap,
@@ -70,13 +70,13 @@ impl Rule for PutAppointment {
 
     fn level(&self) -> u32 {
         let own = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
-        own.max(identifiers::level(&self.tokens))
+        self.texts.present().map(|(kind, _)| kind.level()).fold(own, u32::max).max(identifiers::level(&self.tokens))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.appointment.is_nil()])?;
         check_contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
-        require(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
+        self.texts.present().try_for_each(|(_, text)| check_text(text))?;
         slot::check_slot(&self.slot, &self.overlap)
     }
 
@@ -124,18 +124,17 @@ impl PutAppointment {
         before.filter(|row| row.slot == self.slot)?.encaixe.as_ref()
     }
 
-    /// Ciphertexts cannot be compared, so a repeated creation counts as unchanged whatever its service is.
+    /// Ciphertexts cannot be compared, so a repeated creation counts as unchanged whatever its texts are.
     fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
         let shape = |row: &AppointmentRow| (row.patient, row.slot, row.state, row.confirmed_at, row.encaixe.is_some());
-        let has_no_text = self.service.is_none() && self.document.is_none();
+        let has_no_text = self.texts.present().next().is_none() && self.document.is_none();
         let keeps_texts = self.seen_version == 0 || (self.seen_version == before.version && has_no_text);
         keeps_texts && shape(before) == shape(after)
     }
 
     fn next_row(&self, context: &RuleContext<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
         let version = before.map_or(0, |row| row.version).saturating_add(1);
-        let [service, document] =
-            [&self.service, &self.document].map(|text| text.clone().map(|text| Correction { version, text }));
+        let correction = |text: &Option<Sealed>| text.clone().map(|text| Correction { version, text });
         let same_start_row = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
         AppointmentRow {
             patient: self.patient,
@@ -148,9 +147,11 @@ impl PutAppointment {
             changed_at: context.at,
             changed_by: context.actor.id,
             content: before.map_or(&self.content, |row| &row.content).clone(),
-            document: document.or_else(|| before.and_then(|row| row.document.clone())),
+            document: correction(&self.document).or_else(|| before?.document.clone()),
             state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
-            service: service.or_else(|| before.and_then(|row| row.service.clone())),
+            corrections: BookingTexts::from_fn(|kind| {
+                correction(&self.texts[kind]).or_else(|| before?.corrections[kind].clone())
+            }),
             confirmed_at: self
                 .is_confirmed
                 .then(|| same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.at)),

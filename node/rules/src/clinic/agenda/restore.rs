@@ -12,6 +12,7 @@ use super::commands::load_at_version;
 use super::rights::scope;
 use super::rows::{self, AppointmentRow, AppointmentVersionRow, Occupancy, RestoreRow};
 use super::slot::{self, Overlap, Slot};
+use super::texts::BookingTexts;
 use super::vacancy::{check_directory_entries, restore_conflicts};
 use crate::base::id::{AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
@@ -144,8 +145,8 @@ impl Rule for ReturnAppointments {
             }
             let is_unchanged = (before.slot, before.state, &before.encaixe, &before.state_reason)
                 == (target.slot, target.state, &target.encaixe, &target.reason)
-                && (&before.service, &before.document, before.confirmed_at)
-                    == (&target.service, &target.document, target.confirmed_at);
+                && (&before.corrections, &before.document, before.confirmed_at)
+                    == (&target.corrections, &target.document, target.confirmed_at);
             if !is_unchanged {
                 after.write(rows::free_slot(&after, id, &before)?);
                 freed.push(FreedBooking { id, before, target });
@@ -161,7 +162,7 @@ impl Rule for ReturnAppointments {
                 encaixe: target.encaixe.clone(),
                 state: target.state,
                 state_reason: target.reason.clone(),
-                service: target.service.clone(),
+                corrections: target.corrections.clone(),
                 document: target.document.clone(),
                 confirmed_at: target.confirmed_at,
                 version: before.version.saturating_add(1),
@@ -231,7 +232,12 @@ fn target_version(
         }
         RestoreTarget::Archived(archived) => {
             let ArchivedBookingVersion { version, slot, state, encaixe, reason } = (**archived).clone();
-            let unamended = AppointmentRow { service: None, document: None, confirmed_at: None, ..now.clone() };
+            let unamended = AppointmentRow {
+                corrections: BookingTexts::default(),
+                document: None,
+                confirmed_at: None,
+                ..now.clone()
+            };
             let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::from_booking(&row), Some(version))
         }

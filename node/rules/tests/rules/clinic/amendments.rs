@@ -3,7 +3,7 @@
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::{
     AmendAppointment, Block, BlockTime, BookingAmendment, BookingToRestore, MoveAppointment, Overlap, RestoreTarget,
-    ReturnAppointments,
+    ReturnAppointments, TextKind,
 };
 use plantao_node_rules::clinic::people::may_open_chart;
 use plantao_node_rules::command::AppointmentState::{Arrived, Cancelled, Closed};
@@ -19,7 +19,7 @@ fn amend(seen_version: u32, amendment: BookingAmendment) -> Command {
 }
 
 fn service(seen_version: u32, text: &str) -> Command {
-    amend(seen_version, BookingAmendment::Service(sealed(text)))
+    amend(seen_version, BookingAmendment::Text(sealed(text), TextKind::Service))
 }
 
 fn move_to(seen_version: u32, room: u8, hour: i64) -> Command {
@@ -87,7 +87,7 @@ fn service_and_confirmation_follow_moves_and_undo() {
     for (line, (command, expected, service, is_confirmed)) in table.into_iter().enumerate() {
         assert_eq!(error_code(world.send(command)), expected, "line {line}");
         let row = rows::appointment(&world.rows, appointment(1)).unwrap().unwrap();
-        assert_eq!(row.service.map(|service| service.version), service, "line {line}");
+        assert_eq!(row.corrections[TextKind::Service].as_ref().map(|service| service.version), service, "line {line}");
         assert_eq!(row.confirmed_at.is_some(), is_confirmed, "line {line}");
     }
     for stranger in [actor_with_role(Role::Reception, Some(2)), actor_with_role(Role::Finance, Some(1))] {

@@ -3,7 +3,9 @@
 use crate::clinic::documents::world_with_stores;
 use crate::security::erasure::send_all;
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::{Block, BlockTime, Overlap, PutAppointment, ReturnAppointments, Slot, blocks};
+use plantao_node_rules::clinic::agenda::{
+    Block, BlockTime, BookingTexts, Overlap, PutAppointment, ReturnAppointments, Slot, TextKind, blocks,
+};
 use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
 use plantao_node_rules::clinic::images::AbandonUpload;
 use plantao_node_rules::clinic::imports::{
@@ -45,7 +47,7 @@ fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> Put
         slot,
         state,
         is_confirmed: false,
-        service: None,
+        texts: BookingTexts::default(),
         overlap: Overlap::Refuse,
         content: sealed("document"),
         tokens: None,
@@ -202,8 +204,8 @@ fn slot_of(world: &World, n: u8) -> (Slot, AppointmentState) {
 
 pub(crate) fn samples() -> Vec<Command> {
     let finished = NoteImport { exported_at: Some(time(START)), every_ms: Some(DAY), is_finished: true, ..note(1) };
-    let confirmed =
-        PutAppointment { is_confirmed: true, service: Some(sealed("service")), ..putting(1, 0, at(1), Booked) };
+    let texts = BookingTexts::from_fn(|kind| (kind == TextKind::Service).then(|| sealed("service")));
+    let confirmed = PutAppointment { is_confirmed: true, texts, ..putting(1, 0, at(1), Booked) };
     vec![
         Command::NoteImport(note(1)),
         within(1, register_patient(9, 1, vec![tag(9)])),

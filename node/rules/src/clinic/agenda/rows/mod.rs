@@ -12,6 +12,7 @@
 mod versions;
 
 use super::slot::{LENGTH_MS_MAX, Slot};
+use super::texts::BookingTexts;
 use crate::base::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId, UnitId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::{ClusterTime, Interval};
@@ -62,13 +63,13 @@ pub struct AppointmentRow {
     /// The reason for the last state change, encrypted under the patient's key. `None` if no reason was given.
     #[n(10)]
     pub state_reason: Option<Sealed>,
-    /// A corrected service, which overrides the service in `content`.
+    /// The corrected texts, which override those in `content`.
     #[n(11)]
-    pub service: Option<Correction>,
+    pub corrections: BookingTexts<Option<Correction>>,
     /// When the patient confirmed the booking. Moving it to another time clears the confirmation.
     #[n(12)]
     pub confirmed_at: Option<ClusterTime>,
-    /// A corrected document, which overrides everything in `content` except the service.
+    /// A corrected document, which overrides everything in `content` except the texts.
     #[n(13)]
     pub document: Option<Correction>,
 }
@@ -81,7 +82,7 @@ impl AppointmentRow {
     }
 }
 
-/// The service or the document of a booking, as somebody corrected it.
+/// A text or the document of a booking, as somebody corrected it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Correction {
     /// The booking version that wrote the text. The ciphertext is bound to that version.

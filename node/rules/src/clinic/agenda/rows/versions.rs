@@ -11,7 +11,7 @@ use super::{AppointmentRow, Correction};
 use crate::base::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
-use crate::clinic::agenda::Slot;
+use crate::clinic::agenda::{BookingTexts, Slot};
 use crate::model::level;
 use crate::model::row::{key, prefix, put, read};
 use crate::model::rule::RuleContext;
@@ -46,9 +46,9 @@ pub struct AppointmentVersionRow {
     /// The earlier version that the restore brought back.
     #[n(8)]
     pub from_version: Option<u32>,
-    /// The service, if it was corrected up to this version.
+    /// The texts that were corrected up to this version.
     #[n(9)]
-    pub service: Option<Correction>,
+    pub corrections: BookingTexts<Option<Correction>>,
     /// When the patient confirmed the booking.
     #[n(10)]
     pub confirmed_at: Option<ClusterTime>,
@@ -76,7 +76,7 @@ impl AppointmentVersionRow {
             reason_version: if is_last { row.version } else { 0 },
             restore: None,
             from_version: None,
-            service: row.service.clone(),
+            corrections: row.corrections.clone(),
             confirmed_at: row.confirmed_at,
             made_at: None,
             document: row.document.clone(),
