@@ -72,10 +72,12 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Booking) -> Res
     }
     steps.move_to(slot);
     if submitted.service != steps.booking.service {
+        steps.booking.service.clone_from(&submitted.service);
         steps.amend(Amendment::Service(submitted.service));
     }
     // An unchanged confirmation that is sent back with a new time was given for the old time, so it does not confirm the new one.
     if state == AppointmentState::Booked && is_confirmed != was_confirmed && is_confirmed != steps.booking.confirmed {
+        steps.booking.confirmed = is_confirmed;
         steps.amend(Amendment::Confirmed(is_confirmed));
     }
     if (steps.booking.state(), state) == (AppointmentState::Booked, AppointmentState::Closed) {
@@ -136,11 +138,6 @@ impl BookingPlan {
     }
 
     fn amend(&mut self, amendment: Amendment) {
-        match &amendment {
-            Amendment::Service(service) => self.booking.service.clone_from(service),
-            Amendment::Confirmed(is_confirmed) => self.booking.confirmed = *is_confirmed,
-            Amendment::Document(document) => self.booking.document.clone_from(document),
-        }
         let (appointment_id, seen_version) = self.next();
         let request =
             v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
@@ -161,6 +158,7 @@ impl BookingPlan {
             served::members("Appointment", &Content::Appointment(v1::Appointment { document, ..self.booking.clone() }))
         });
         if kept.names().chain(wanted.names()).any(|name| kept.get(name) != wanted.get(name)) {
+            self.booking.document.clone_from(&document);
             self.amend(Amendment::Document(document));
         }
     }

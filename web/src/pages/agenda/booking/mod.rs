@@ -32,7 +32,7 @@ use series::BookingSeries;
 use vacancy::BookingSubject;
 
 /// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
-const BOOKING_FIELDS: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
+const BOOKING_FIELDS: [&str; 7] = ["dia", "hora", "minutos", "profissional", "sala", "encaixe", "livre"];
 
 #[derive(Template)]
 #[template(path = "booking.html")]
@@ -162,12 +162,12 @@ async fn other_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
 }
 
 fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
-    let (slot, fields) = (found.slot(), &mut req.http.fields);
+    let (slot, texts, fields) = (found.slot(), write::text_inputs(&found.now), &mut req.http.fields);
     let is_stale = req.http.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
     let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;
     if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version && !is_delivered(seen)) {
-        BOOKING_FIELDS.iter().for_each(|name| fields.remove(name));
+        BOOKING_FIELDS.into_iter().chain(texts.map(|(name, _)| name)).for_each(|name| fields.remove(name));
         let what = format!("{} mudou este agendamento depois que você abriu", booking_history::author(&found.now));
         let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
         // Do not replace an error with an unknown outcome: the new version may be this person's own write.
@@ -181,7 +181,7 @@ fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
     fields.suggest("dia", req.zone.day(slot.start_ms));
     fields.suggest("hora", req.zone.clock(slot.start_ms));
     fields.suggest("minutos", (slot.end_ms - slot.start_ms) / 60_000);
-    fields.suggest("servico", &found.now.service);
+    texts.into_iter().for_each(|(name, text)| fields.suggest(name, text));
 }
 
 fn suggest_rest(req: &mut StaffRequest) -> Result<(), Problem> {

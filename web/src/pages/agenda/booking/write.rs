@@ -182,6 +182,11 @@ async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, 
     matches_form && seen_version.checked_add(1) == Some(current.version)
 }
 
+/// Returns the name of each input that corrects a text, with the text that `booking` has.
+pub(super) fn text_inputs(booking: &v1::AppointmentVersion) -> [(&'static str, &str); 1] {
+    [("servico", &booking.service)]
+}
+
 fn amendment(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
     let fields = &req.http.fields;
     match fields.get("corrigir") {
