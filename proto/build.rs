@@ -85,6 +85,7 @@ fn main() {
     let rpc = contract.wire_impls()
         + &unary_impls(&descriptors)
         + &streaming_methods(&descriptors)
+        + &contract.plain_writes(&descriptors)
         + &plane_modules(&descriptors);
     fs::write(out.join("rpc.rs"), rpc).expect("OUT_DIR can be written");
     tonic_prost_build::configure()
@@ -192,6 +193,30 @@ impl<'a> Contract<'a> {
             )
         };
         self.strict_by_message.keys().map(implement).collect()
+    }
+
+    /// Returns a macro that lists the public writes whose response is only an outcome. The client makes a method of each.
+    fn plain_writes(&self, set: &FileDescriptorSet) -> String {
+        let mut writes = String::new();
+        let files = set.file.iter().filter(|file| file.package() == "plantao.public.v1");
+        for service in files.flat_map(|file| &file.service) {
+            let client = format!("v1::{}_client::{}Client", snake_case(service.name()), service.name());
+            // The client's `abandon_upload` takes an id instead of a request.
+            for method in service.method.iter().filter(|method| method.name() != "AbandonUpload") {
+                if let [only] = &self.messages[method.output_type()].field[..]
+                    && only.type_name() == ".plantao.public.v1.WriteOutcome"
+                    && only.name() == "outcome"
+                {
+                    let (name, function) = (method.name(), snake_case(method.name()));
+                    let _ = writeln!(writes, "/// Sends [`{name}`]({client}::{function}).\n{function}({name}Request);");
+                }
+            }
+        }
+        format!(
+            "/// Calls the given macro with the public writes whose response is only an outcome.
+            #[doc(hidden)] #[macro_export]
+            macro_rules! with_plain_writes {{ ($then:ident) => {{ $then! {{\n{writes}}} }}; }}\n"
+        )
     }
 
     fn numbers(&self, name: &str) -> Vec<i32> {

@@ -52,7 +52,8 @@ pub const FRESHEST: v1::ReadOptions =
 /// The result of a successful write, including a write that had nothing to change.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Written {
-    /// The object's version after the write.
+    /// The object's version after the write. A write that makes a numbered object, such as an incident, a copy request or an
+    /// access review, returns that number.
     pub version: u32,
     /// False when everything was already as asked.
     pub changed: bool,

@@ -1,36 +1,14 @@
 //! The clinic's other computers and their restic repositories: `ComputerService` and `RepositoryService`.
 
-use super::rpcs::{reads, writes};
+use super::rpcs::reads;
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::Written;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::repository_service_client::RepositoryServiceClient;
 use plantao_proto::rpc::{Call, Decoded};
 use plantao_text::Phrase;
-
-writes! {
-    /// Makes a computer's account and its restic password.
-    add_computer(AddComputerRequest);
-    /// Changes a computer's quota, or how often its backup is expected.
-    change_computer(ChangeComputerRequest);
-    /// Closes a computer's account. The repository stays for 30 days.
-    remove_computer(RemoveComputerRequest);
-    /// Replaces the password of a computer's account.
-    renew_account(RenewAccountRequest);
-    /// Lets restic delete files for a while.
-    allow_pruning(AllowPruningRequest);
-    /// Restores a batch of deleted files. The outcome's `version` is their count. Repeat the call until nothing changes.
-    restore_deleted(RestoreDeletedRequest);
-    /// Requests a handover of a computer's passwords. The outcome's `version` is the handover's number.
-    ask_handover(AskHandoverRequest);
-    /// Confirms a handover of passwords. Only a manager may do this.
-    confirm_handover(ConfirmHandoverRequest);
-    /// Cancels a handover whose passwords were not collected.
-    decline_handover(DeclineHandoverRequest);
-}
 
 reads! {
     /// Lists all computers with the state of their backups, and the web apps that serve restic.

@@ -1,10 +1,9 @@
-//! Calls for the data protection officer's work: a method for each rpc of `OversightService`.
+//! Calls for the data protection officer's work: the reads of `OversightService`.
 
-use super::rpcs::{reads, writes};
+use super::rpcs::reads;
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::retry::RetryPolicy;
-use crate::services::Written;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use std::time::Duration;
@@ -14,6 +13,7 @@ const SCAN_TIME_MAX: Duration = Duration::from_secs(120);
 
 impl Cluster {
     /// Returns a clone with longer timeouts, for calls that make a node scan all patients or much of the audit trail.
+    /// An incident entry that sets the scope is such a call.
     #[must_use]
     pub fn patiently(&self) -> Self {
         let (attempt_timeout, all) = (SCAN_TIME_MAX, SCAN_TIME_MAX + self.policy().read_deadline);
@@ -24,31 +24,6 @@ impl Cluster {
             ..self.policy().clone()
         })
     }
-}
-
-writes! {
-    /// Sets the thresholds of alerts, and the calendar of deadlines.
-    set_desk_settings(SetDeskSettingsRequest);
-    /// Replaces the officer's statement in the data inventory.
-    set_statement(SetStatementRequest);
-    /// Lets one clinician export one patient's data. The outcome's `version` is the number of the copy request.
-    open_copy_request(OpenCopyRequestRequest);
-    /// Records that a copy of a patient's data was delivered, or cancels the copy request.
-    end_copy_request(EndCopyRequestRequest);
-    /// Records that the whole copy of a patient's data was exported.
-    note_copy_exported(NoteCopyExportedRequest);
-    /// Marks an alert as reviewed, with an explanation.
-    review_alert(ReviewAlertRequest);
-    /// Opens an incident. The outcome's `version` is the incident's number.
-    open_incident(OpenIncidentRequest);
-    /// Adds an entry to an incident. An entry that sets the scope needs [`Cluster::patiently`].
-    add_incident_entry(AddIncidentEntryRequest);
-    /// Signs a review of who currently has access. The outcome's `version` is the review's number.
-    sign_access_review(SignAccessReviewRequest);
-    /// Records the legal basis for transferring data to a country.
-    set_transfer_basis(SetTransferBasisRequest);
-    /// Declares the country of a node or a backup copy.
-    declare_country(DeclareCountryRequest);
 }
 
 reads! {

@@ -1,34 +1,10 @@
-//! Retention, legal holds, erasure and the state of a key rotation: a method for each rpc of `PrivacyService`.
+//! Retention, legal holds, erasure and the state of a key rotation: the reads of `PrivacyService`.
 
-use super::rpcs::{reads, writes};
+use super::rpcs::reads;
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::Written;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-
-writes! {
-    /// Sets how many years a chart is kept.
-    set_retention(SetRetentionRequest);
-    /// Puts a patient on legal hold.
-    set_hold(SetHoldRequest);
-    /// Gives one of the two approvals that lift a legal hold. The outcome's `version` counts the approvals so far.
-    lift_hold(LiftHoldRequest);
-    /// Requests an erasure. The outcome's `version` is the erasure's number.
-    request_erasure(RequestErasureRequest);
-    /// Confirms an erasure, or resumes an erasure that was put in doubt.
-    confirm_erasure(ConfirmErasureRequest);
-    /// Cancels an erasure that was not carried out.
-    cancel_erasure(CancelErasureRequest);
-    /// Lets imports use the label of an erased patient again, under a new id.
-    release_patient(ReleasePatientRequest);
-    /// Records that the disks of a removed node, or a forgotten copy, no longer exist.
-    declare_destroyed(DeclareDestroyedRequest);
-    /// Confirms a key rotation.
-    confirm_rotation(ConfirmRotationRequest);
-    /// Cancels a key rotation before its switch.
-    cancel_rotation(CancelRotationRequest);
-}
 
 reads! {
     /// Returns the retention period of charts, the size of the erasure list, and the state of the keys.

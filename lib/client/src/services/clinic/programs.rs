@@ -1,16 +1,10 @@
 //! Programs that sign in with a secret.
 
-use super::rpcs::{reads, writes};
+use super::rpcs::reads;
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::Written;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-
-writes! {
-    /// Registers a program, or confirms, changes or ends its access.
-    manage_program(ManageProgramRequest);
-}
 
 reads! {
     /// The programs of the caller's units.

@@ -32,88 +32,9 @@ macro_rules! reads {
     };
 }
 
-pub(crate) use {reads, writes};
+pub(crate) use reads;
 
-writes! {
-    /// Announces an import, or reports its end.
-    note_import(NoteImportRequest);
-    /// Creates or updates a booking to match the import source. Only for [`Cluster::importing`].
-    put_appointment(PutAppointmentRequest);
-    /// Takes an imported item out of use, and frees its id. Only for [`Cluster::importing`].
-    retract_item(RetractItemRequest);
-    /// Notes that a patient's photographs need a consent.
-    note_objection(NoteObjectionRequest);
-    /// Records that an import source's label maps to another patient registration than the label's own.
-    note_label(NoteLabelRequest);
-    /// Updates the cluster's stored data about an import source.
-    note_source(NoteSourceRequest);
-    /// Registers a unit.
-    register_unit(RegisterUnitRequest);
-    /// Registers a professional.
-    register_practitioner(RegisterPractitionerRequest);
-    /// Registers a room.
-    register_room(RegisterRoomRequest);
-    /// Registers a patient.
-    register_patient(RegisterPatientRequest);
-    /// Replaces a patient's demographics by a new version.
-    amend_patient(AmendPatientRequest);
-    /// Links two registrations of one person, or separates them.
-    merge_patients(MergePatientsRequest);
-    /// Records that two similar registrations are different people.
-    tell_patients_apart(TellPatientsApartRequest);
-    /// Sets the time zone of a unit.
-    set_unit_zone(SetUnitZoneRequest);
-    /// Renames a unit, a professional or a room.
-    rename_entry(RenameEntryRequest);
-    /// Retires a unit, a professional or a room, or puts it back into use.
-    retire_entry(RetireEntryRequest);
-    /// Books an appointment.
-    book(BookRequest);
-    /// Moves a booking.
-    move_appointment(MoveAppointmentRequest);
-    /// Corrects a booking's service, or notes that its patient has confirmed.
-    amend_appointment(AmendAppointmentRequest);
-    /// Moves a booking to its next state.
-    change_appointment_state(ChangeAppointmentStateRequest);
-    /// Adds a record.
-    add_record(AddRecordRequest);
-    /// Adds a version to a record.
-    amend_record(AmendRecordRequest);
-    /// Takes a record out of the chart, or brings it back.
-    withdraw_record(WithdrawRecordRequest);
-    /// Grants a consent.
-    grant_consent(GrantConsentRequest);
-    /// Revokes a consent.
-    revoke_consent(RevokeConsentRequest);
-    /// Takes an image or a document out of use, with a reason.
-    withdraw_file(WithdrawFileRequest);
-    /// Removes a unit's document.
-    remove_file(RemoveFileRequest);
-    /// Undoes a withdrawal or a removal.
-    restore_file(RestoreFileRequest);
-    /// Blocks or unblocks a time range in the agenda.
-    block_time(BlockTimeRequest);
-    /// Invites a person.
-    invite_person(InvitePersonRequest);
-    /// Changes a person's access.
-    manage_person(ManagePersonRequest);
-    /// Changes a person's name, duties or column in the agenda.
-    amend_person(AmendPersonRequest);
-    /// Confirms or declines the duties that were proposed for a person.
-    settle_duties(SettleDutiesRequest);
-    /// Changes the password of a person who is signed in.
-    change_password(ChangePasswordRequest);
-    /// Declares an emergency, to get emergency access.
-    break_glass(BreakGlassRequest);
-    /// Marks an emergency access as reviewed.
-    review_emergency(ReviewEmergencyRequest);
-    /// Redeems an invitation.
-    enrol(EnrolRequest);
-    /// Applies or discards a pending item.
-    resolve_pending(ResolvePendingRequest);
-    /// Ends a session.
-    sign_out(SignOutRequest);
-}
+plantao_proto::with_plain_writes!(writes);
 
 reads! {
     /// Returns whether the node can serve requests.

@@ -3,18 +3,9 @@
 use super::single_attempt::admin_calls;
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::Written;
 use crate::services::clinic::rpcs::reads;
-use crate::services::clinic::rpcs::writes;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-
-writes! {
-    /// Revokes the registration of browsers, or lifts their suspension.
-    judge_browsers(JudgeBrowsersRequest);
-    /// Sets whether a device is excused from being ready for an outage.
-    excuse_device(ExcuseDeviceRequest);
-}
 
 reads! {
     /// Lists the registered browsers, and for each unit whether its staff could keep working without the unit's server.
