@@ -213,26 +213,10 @@ impl v1::directory_service_server::DirectoryService for FakeNode {
         let rooms = self.0.lock().unwrap().rooms.clone();
         Ok(Response::new(v1::ListRoomsResponse { rooms, ..Default::default() }))
     }
-
-    async fn rename_entry(
-        &self,
-        _: Request<v1::RenameEntryRequest>,
-    ) -> Result<Response<v1::RenameEntryResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
-    }
-
-    async fn retire_entry(
-        &self,
-        _: Request<v1::RetireEntryRequest>,
-    ) -> Result<Response<v1::RetireEntryResponse>, Status> {
-        Err(Status::unimplemented("no test retires an entry"))
-    }
-
-    async fn set_unit_zone(
-        &self,
-        _: Request<v1::SetUnitZoneRequest>,
-    ) -> Result<Response<v1::SetUnitZoneResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
+    not_here! {
+        rename_entry(RenameEntryRequest) -> RenameEntryResponse;
+        retire_entry(RetireEntryRequest) -> RetireEntryResponse;
+        set_unit_zone(SetUnitZoneRequest) -> SetUnitZoneResponse;
     }
 }
 
@@ -291,27 +275,9 @@ impl v1::patient_service_server::PatientService for FakeNode {
     not_here! {
         amend_patient(AmendPatientRequest) -> AmendPatientResponse;
         find_patients(FindPatientsRequest) -> FindPatientsResponse;
-    }
-
-    async fn list_duplicates(
-        &self,
-        _: Request<v1::ListDuplicatesRequest>,
-    ) -> Result<Response<v1::ListDuplicatesResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
-    }
-
-    async fn tell_patients_apart(
-        &self,
-        _: Request<v1::TellPatientsApartRequest>,
-    ) -> Result<Response<v1::TellPatientsApartResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
-    }
-
-    async fn merge_patients(
-        &self,
-        _: Request<v1::MergePatientsRequest>,
-    ) -> Result<Response<v1::MergePatientsResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
+        list_duplicates(ListDuplicatesRequest) -> ListDuplicatesResponse;
+        tell_patients_apart(TellPatientsApartRequest) -> TellPatientsApartResponse;
+        merge_patients(MergePatientsRequest) -> MergePatientsResponse;
     }
 }
 
@@ -427,14 +393,8 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
         list_blocked_bookings(ListBlockedBookingsRequest) -> ListBlockedBookingsResponse;
         get_appointment(GetAppointmentRequest) -> GetAppointmentResponse;
         list_appointments(ListAppointmentsRequest) -> ListAppointmentsResponse;
-    }
-
-    async fn open_agenda(&self, _: Request<v1::OpenAgendaRequest>) -> Result<Response<v1::OpenAgendaResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
-    }
-
-    async fn block_time(&self, _: Request<v1::BlockTimeRequest>) -> Result<Response<v1::BlockTimeResponse>, Status> {
-        Err(Status::unimplemented("no import calls this"))
+        open_agenda(OpenAgendaRequest) -> OpenAgendaResponse;
+        block_time(BlockTimeRequest) -> BlockTimeResponse;
     }
 }
 
