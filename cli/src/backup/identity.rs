@@ -1,5 +1,8 @@
 //! Matches a location to one of the cluster's backup copies. `cp -a` and `dd` clone the id, but each disk must be tracked
 //! separately.
+//!
+//! A location gets a new id if it lacks the newest recorded head, has another UUID, or the original is still in place.
+//! A location that is ahead of the record keeps its id, because then only a report was lost.
 
 use super::target::holds_copy;
 use plantao_client::Id;

@@ -2,6 +2,8 @@
 //!
 //! The chunks are encrypted and named by their digests, so the command needs no passphrase, and the node verifies each one.
 //! The command keeps no state: a second run asks the node again which chunks are missing.
+//!
+//! Until the images have arrived, `status` warns, and the leader declares no file of a computer's backup lost.
 
 use super::NodeArchives;
 use crate::exit::Exit;

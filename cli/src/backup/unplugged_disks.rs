@@ -2,6 +2,9 @@
 //!
 //! A file beside the contexts lists the disks that had a backup here. The commands that show whether a copy is offline look for
 //! those devices first.
+//!
+//! An operator's computer remembers the device's size and UUID, so a restart is no departure. `backup detach` does not
+//! wait for the departure, because the operator needs the terminal to unmount the disk.
 
 use crate::session::{Session, context, ids};
 use futures_util::future::select_ok;

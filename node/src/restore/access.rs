@@ -1,5 +1,7 @@
 //! Decides who can sign in to a restored cluster. An archive does not know who left after it was written, so only the manager
 //! whom the operator names can sign in, and that manager confirms the others.
+//!
+//! A person whose restored roles or units exceed the newest known ones needs a reset.
 
 use crate::common::console::Console;
 use anyhow::Context as _;

@@ -6,6 +6,9 @@
 //! ```
 //! Neither file is a secret. The answer has certificates for keys that never leave this server, and a unit's has the root key
 //! under the recovery key, as every backup does.
+//!
+//! The answer expires with the temporary certificate of a node without an id, so nobody can extend it by editing the
+//! file. The server checks that expiry, and only the holder of its keys could skip the check.
 
 use super::installation::{Installation, ServerRole};
 use super::installed::RequestedSettings;

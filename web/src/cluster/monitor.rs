@@ -1,5 +1,7 @@
 //! Polls the unit's node for its state and for changes. While that node is unhealthy, the monitor also polls other units' nodes,
 //! and pages use the best. Pages stay with a node that holds provisional work, because no other node can show that work.
+//!
+//! The monitor asks every 150 ms which hours have changed, and browsers wait for that by long polling.
 
 use crate::cluster::saved_time::SavedTime;
 use crate::cluster::service_state::ServiceState;

@@ -5,6 +5,10 @@
 //! request ─► access: token, slot ─► body ─► route ─┬► search, directory, binary ─┐
 //!                                     └► bundle ─► └► write ─────────────────────┴► Reply, or an Issue
 //! ```
+//!
+//! The server departs from R4 twice. An update accepts `meta.versionId`, because stock clients send no `If-Match`.
+//! `_history` lists the oldest change first, so that a client can stop after any page. It returns each object as it is
+//! now, because earlier versions could show what was withdrawn since.
 
 mod access;
 mod binary;

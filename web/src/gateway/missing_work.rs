@@ -5,6 +5,9 @@
 //! work at the gateway, then a return without a link  the server lacks it         `MissingWork`
 //! ```
 //! One browser's report applies to its whole unit. Service workers repeat their reports, so a restarted web app relearns them.
+//!
+//! A phone that has left the Wi-Fi also finds its server silent, so a report of a stopped server counts only from the
+//! unit's last public address. If a VPN or IPv6 gives browsers and node different addresses, the web app always warns.
 
 use super::{Gateway, parse_header};
 use crate::cluster::service_state::ServiceState;

@@ -5,6 +5,9 @@
 //! another unit's   ─► worker ─► off-site node ─► own node ─► `routes::gateway_listener`: admits it, and unlocks its session
 //! ```
 //! This file reports the web app's state to the node, and keeps the gateway's secrets in memory.
+//!
+//! A rehearsal uses the mechanism of a real outage: the web app says that it is out of service, although it keeps
+//! serving. The service worker returns to its own unit only between two saves.
 
 pub(crate) mod browser;
 pub(crate) mod client;

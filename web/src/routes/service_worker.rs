@@ -1,4 +1,7 @@
 //! The gateway's additions to this unit's own HTTPS listener: the service worker's script, its gateway tokens, and its failback.
+//!
+//! While the gateway is off, `/door.js` serves a worker that removes itself, because a browser keeps its old worker
+//! after an error status.
 
 use crate::cluster::view::own_node;
 use crate::common::problem::{PageResult, Problem};

@@ -1,4 +1,6 @@
 //! Reads a multipart form piece by piece: texts into memory, files into spools. Every buffer and every wait is bounded.
+//!
+//! `multer` parses the form.
 
 use super::spool::{BLOCK_BYTES, Spool};
 use crate::common::fields::visible_char;

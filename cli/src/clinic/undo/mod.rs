@@ -1,5 +1,9 @@
 //! `plantao undo plan|apply`. The node decides what is restored, and in which order. This module requests the plan, shows it,
 //! asks for confirmation, and follows the progress.
+//!
+//! Times are read in `--zone`, else in the zone of the first of these: `--unit`, the object's unit, the author's units,
+//! the caller's unit, all units. If the units lie in several zones, the CLI uses `America/Sao_Paulo`. Every plan names
+//! its zone.
 
 mod scope;
 pub(crate) mod view;

@@ -2,6 +2,10 @@
 //!
 //! The serial numbers that the cluster knows tell which key each node id went to. So a repeated command tells the same server from
 //! one that was wiped and asks again under the same name, and no request gets a second node id.
+//!
+//! The serial number of a certificate for a request file ends with 7 bytes of its key's SHA-256, so a request gets no
+//! second node id even from a spare CA drive. If the server spent the token itself, the CA would be needed once more,
+//! to sign for the resulting id.
 
 use super::admission::{Admission, JoinKind};
 use super::catch_up;

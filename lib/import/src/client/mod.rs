@@ -1,5 +1,7 @@
 //! An import's access to the cluster. Every write passes [`ImportClient::write`], which announces the import before the first write,
 //! and skips all writes in a dry run.
+//!
+//! If the node rejects a whole batch as invalid, the import sends its writes singly, so that only the faulty one fails.
 
 mod batch_size;
 mod batcher;

@@ -1,6 +1,9 @@
 //! An update replaces an item's slot, status, service and further columns. So it holds a row whose table lacks a column for which
 //! the stored item has a value: the export probably has another layout. An agenda without its ids, status or unit would also get
 //! its new rows wrong, which no stored item shows. So the source's history records which of these columns the agenda had.
+//!
+//! The check asks the stored item and not a memory of the table, because file names change and units export different
+//! columns.
 
 use super::bookings::{self, BookingItem, BookingPhase};
 use crate::client::{ImportClient, concurrently};

@@ -5,6 +5,8 @@
 //! chunks/lists/DIGEST.sha256     "# bytes N" and a line of sha256sum, for each chunk
 //! SERIES/heads/N-TIME.images     how many chunks the copy listed with this head, and how many no node could give
 //! ```
+//!
+//! These records can be lost together with the images, so the signed head states the number of images too.
 
 use super::Error;
 use super::format::name::{chunk_path, parse_chunk_path};

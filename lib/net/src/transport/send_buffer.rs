@@ -11,6 +11,9 @@
 //!
 //! The delay may also come from another program, or from a radio link. Shrinking then helps no heartbeat and starves the
 //! upload. So a connection whose buffer stays at its minimum competes for a while, as any other does.
+//!
+//! A new connection assumes 1 Mbit/s, and TCP's slow start after a pause does not shrink the buffer. `libc` supplies
+//! two flags for the socket.
 
 use socket2::SockRef;
 use std::io::{self, IoSlice};

@@ -1,4 +1,8 @@
 //! Judges a request that changed nothing at its delivery: it counts as done, or it waits for a person.
+//!
+//! A request counts as confirmed if its object is already as the request wants it. A request that built on a held one
+//! joins that item, so a booking and its check-in are one decision. An id that exists with other content opens an item;
+//! the rules cannot compare encrypted content, so the node does.
 
 use super::OutboxRequests;
 use super::accept::exists_rejection;

@@ -1,4 +1,6 @@
 //! Lists pending items. A caller who may decide an item sees its content, as an audited read. Others see only that it exists.
+//!
+//! A professional may decide about a note or a file only if they wrote it or may read that chart.
 
 use super::PendingItems;
 use crate::agenda::Agenda;

@@ -3,6 +3,9 @@
 //! A write may need the key or the content that an earlier write of its batch creates. The node then predicts the result of that
 //! earlier write, and encrypts against it. The part names its base, and the rules reject it if the base turns out differently. If
 //! the node predicts that the earlier write is rejected, it rejects the later one itself.
+//!
+//! If the node did not reject such a write, a correction could name the right version by chance. A write that the node
+//! rejects keeps its place in the batch, so a retry gets the same outcomes.
 
 use crate::pipeline::{Error, Requests, WriteResult, node_envelope};
 use futures_util::future::try_join_all;

@@ -1,5 +1,8 @@
 //! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The response names both
 //! times. It also gives the cluster's clock if the client may resend the request under the same id.
+//!
+//! If no attempt was applied, the client library corrects the time limit and retries, unless the program supplied the
+//! request id.
 
 use crate::pipeline::deadline;
 use crate::pipeline::{DeadlineTimes, Requests};

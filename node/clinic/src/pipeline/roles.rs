@@ -3,6 +3,9 @@
 //!
 //! A call begins in the person's first role by use (`Duties::roles_by_precedence`). Where that role lacks a right, the node tries
 //! the next one.
+//!
+//! `clinician` comes first, so that the rule about who opens a chart always applies. The audit trail records a write
+//! under the role that allowed it, and a read under the first role.
 
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Action, Module};

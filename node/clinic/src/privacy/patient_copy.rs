@@ -5,6 +5,9 @@
 //! ```
 //! Only that request grants the permission here; units and consents do not matter. The accesses come early, so that they do not
 //! list this export's own reads.
+//!
+//! The copy includes images whose consent was revoked, because they are still the patient's data. It omits withdrawn
+//! records and files, which are often another patient's.
 
 use super::Privacy;
 use crate::audit::Audit;

@@ -1,6 +1,9 @@
 //! Decides whether a patient's denial of allergies is still valid. Charts and patients' copies both use this module.
 //!
 //! The decision needs data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
+//!
+//! Any allergy that is dated or changed later invalidates a denial, even a withdrawn one, because asking again costs
+//! one click. Undoing a merge invalidates the denial too, because it may be the other person's.
 
 use super::Records;
 use crate::outbox::PendingWarnings;

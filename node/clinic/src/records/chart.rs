@@ -1,6 +1,8 @@
 //! A chart as a professional opens it: one page of records, and the allergies and medicines from all pages.
 //!
 //! Opening a chart is one call, so the node checks the reader's permission once and syncs all audit entries together.
+//!
+//! A page has 20 records, and the chart shows up to 300 allergies, alerts and medicines.
 
 use super::Records;
 use crate::outbox::gaps::Gap;

@@ -5,6 +5,9 @@
 //! purger        each node removes the destroyed keys from its files
 //! key_holders   which nodes and copies may still have the keys, and the signed report
 //! ```
+//!
+//! Each backup reports its copy's oldest key file, which shows the erasures that the copy has received. A removed node
+//! or copy stays in the erasure's report until the operator declares it destroyed.
 
 mod completion;
 mod key_holders;

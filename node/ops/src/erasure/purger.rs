@@ -4,6 +4,8 @@
 //! ```text
 //! memory ─► archive: new keys ─► close the log file ─► snapshot, purge the log ─► older snapshots ─► rewrite the rows ─► report
 //! ```
+//!
+//! Nodes take turns, and one that was away purges when it returns.
 
 use crate::backup::archive::Archiver;
 use crate::signals::links;

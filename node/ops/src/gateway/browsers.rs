@@ -1,5 +1,11 @@
 //! Decides which browsers the gateway admits. A known browser counts as inside the clinic only while its unit's server is out of
 //! service, so a laptop at home gains nothing on an ordinary day.
+//!
+//! The service worker gives a heartbeat 1.5 s, and the nodes give a unit 3 s, because either silence alone may be a
+//! busy server or a lost packet. Both together suffice sooner. While a click and a heartbeat are unanswered, a browser
+//! at the unit's public address is admitted once the unit's answer to a Hello is overdue too. That browser has just
+//! shown that the unit's link works, and a browser anywhere else gains nothing. Any answer of the unit, to the browser
+//! or to another node, cancels this early switch.
 
 use super::Gateway;
 use crate::signals::self_checks::Sign;

@@ -1,6 +1,8 @@
 //! The CAA record that lets only the clinic's ACME account get a certificate for the gateway's name (RFC 8659 and RFC 8657).
 //!
 //! Without it, a person who controls the off-site node could order a certificate, and then read passwords.
+//!
+//! `hickory-resolver` reads the record, because the system's resolver looks up only addresses.
 
 use hickory_resolver::Resolver;
 use hickory_resolver::proto::rr::{RData, RecordType};

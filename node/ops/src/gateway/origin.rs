@@ -4,6 +4,9 @@
 //! ```text
 //! 0x01 | count u8 | node u64 …        big-endian; a visitor's own first byte is always 0x16
 //! ```
+//!
+//! By lying about the origin, the off-site node gains no more than by dropping a unit's traffic, which also makes the
+//! gateway admit that unit's browsers.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -4,6 +4,8 @@
 //! slots    the root key in use, and the next one
 //! rotation fetches and reports the next root key; switches, wraps keys anew, and signs the erasure list
 //! ```
+//!
+//! A unit encrypts with the former keys until it has applied the switch.
 
 mod convert;
 mod rotation;

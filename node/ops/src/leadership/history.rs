@@ -3,6 +3,8 @@
 //!
 //! A `Tenure` is a term in which this node leads, together with how that term began. Among the recorded causes, `Silence` is
 //! an automatic failover, and `Failover` is an election that an operator has forced.
+//!
+//! A change counts as planned only if the old leader announced it and the named node took over on request.
 
 use plantao_net::identity::Identity;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};

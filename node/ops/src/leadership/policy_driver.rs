@@ -9,6 +9,8 @@
 //! A pause ends when this node's clock reaches its end, or when the node has known of it for its full length, whichever comes
 //! first. A node therefore needs no leader to learn that it may elect one. A pause must not leave the cluster without a leader
 //! either: once a leader has begun a handover, nodes stand for election until one of them leads.
+//!
+//! An interrupted handover and a leader that restarts cause an election during a pause too.
 
 use super::{Error, Handover, hand_over};
 use plantao_net::identity::Identity;

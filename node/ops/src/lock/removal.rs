@@ -7,6 +7,10 @@
 //! ```
 //! The node itself asks, so this works behind NAT and at any later time, and no incoming call can lock a node. Its certificate is
 //! revoked by then, so it authenticates with a farewell key that it posted while it was a member.
+//!
+//! A node that is removed in its first seconds has not posted its farewell key yet. It stops once its own rows say that
+//! it was removed and it has no vote, but it cannot confirm that. No node confirms its removal before its web app has
+//! learned of it too, and has dropped its sessions and keys.
 
 use super::{Locks, UnlockServerAddress};
 use data_encoding::HEXLOWER;

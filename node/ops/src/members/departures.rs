@@ -1,5 +1,8 @@
 //! Counts the files that rely on leaving nodes. A count reads a row for each file of the cluster, so the leader does it here,
 //! separately from the task that changes the membership.
+//!
+//! If only one site stays, no second copy could heal the first, so its node reads each such file again. A node that has
+//! not answered since it began to leave is removed without waiting, unless it has the only copy of a file.
 
 use super::judge::{Departure, ReliantFiles, RemovalUrgency, responding_members};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;

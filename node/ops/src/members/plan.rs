@@ -11,6 +11,10 @@
 //! ```
 //! The leader removes a vote only if a majority of the remaining voters answers now, and never leaves fewer voters than
 //! the operators decided. A leader that has to go hands over first, and the next leader continues.
+//!
+//! To replace a silent voter, the leader first avoids a majority of the votes in one site. It then prefers a unit for a
+//! unit, and an off-site node for an off-site node. A vote that leaves a site with a majority never goes to a learner
+//! that an operator has demoted.
 
 use super::judge::{
     Departure, DesiredMember, DesiredMembership, MembershipRefusal, ReliantFiles, WaitReason, check_change, has_quorum,

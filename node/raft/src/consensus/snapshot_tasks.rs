@@ -1,6 +1,9 @@
 //! Schedules checkpoints and snapshots. A checkpoint syncs the applied state, independently of snapshots, so that a
 //! node replays few entries after a power cut. A snapshot lets Raft purge the log. `state::checkpoint` and
 //! `storage::snapshot` write them.
+//!
+//! Sixteen new rows count as one entry towards a checkpoint or a snapshot, or an import would fill the log without
+//! causing one.
 
 use super::adapter::raft_config::{SNAPSHOT_TIMEOUT, snapshot_distance};
 use super::adapter::state_machine::AppliedProgress;

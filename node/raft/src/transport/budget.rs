@@ -6,6 +6,8 @@
 //! ```
 //! The decoder reserves the announced length at once, so the charge must come first. A request that finds no room is refused
 //! and does not wait, because HTTP/2 would hold a whole window for each one that waits.
+//!
+//! Large messages may use only seven eighths of a budget, so a program with stuck uploads can still book.
 
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};

@@ -5,6 +5,8 @@
 //! every few seconds:  certificate, key, roots ─► valid and new? ─► swapped together   ┐ each keeps what is in use
 //!                     revocation list ─► trusted, current, not older? ─► in force     ┘ when its new file is bad
 //! ```
+//!
+//! A node ignores the end date of a revocation list, and reloads the files at least once a minute.
 
 use super::pending_files::finish_interrupted_replacement;
 use super::system_time;

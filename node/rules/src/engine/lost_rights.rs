@@ -6,6 +6,9 @@
 //! a certificate is revoked ────────────────────────┘
 //! a person stops being a manager ─► the programs' secrets that they saw are marked for replacement
 //! ```
+//!
+//! Below format level 8 fewer steps end, because a replay must give the same answers. So each approval also checks that
+//! its first person still has the role.
 
 use crate::base::id::ActorId;
 use crate::base::view::{Changes, View, ViewFault};

@@ -4,6 +4,9 @@
 //! df      TimeOfDayRow
 //! ```
 //! Cluster time orders the log. A rule that checks whether something has expired uses [`time_of_day`] instead.
+//!
+//! Consents, blocks, retention periods, sessions, invitations, join tokens, lockouts and access to charts expire by the
+//! time of day.
 
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};

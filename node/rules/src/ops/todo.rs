@@ -3,6 +3,8 @@
 //! ```text
 //! 95 id     TodoDecisionRow
 //! ```
+//!
+//! A step that is marked as done covers only earlier events, so the next key rotation lists its steps again.
 
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};

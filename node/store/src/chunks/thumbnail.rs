@@ -7,6 +7,9 @@
 //! ```
 //! The input may be hostile. This module bounds the cost before it decodes anything, and a node runs it only in a child
 //! process (`child`). The output holds only pixels: no place, time, device or name.
+//!
+//! WebP, TIFF, BMP and DICOM files get no thumbnail. Nor does a file above 32 MiB, or one whose decoding needs more
+//! than 150 MiB or 8 seconds.
 
 mod child;
 

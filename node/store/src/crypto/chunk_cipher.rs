@@ -9,6 +9,9 @@
 //! upload therefore finds its own chunks, and two images of one patient share theirs. The manifest lists the chunk ids
 //! in order, and each id is the digest of its frame (docs/decisions/storage.md). Equal bytes of two patients give
 //! different frames, because `key.id` differs.
+//!
+//! A node that decrypts a chunk does not derive its `uniq` again, because only a holder of the patient's key could have
+//! chosen another, and would gain nothing.
 
 use super::data_key::DataKey;
 use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open_in_place, seal};

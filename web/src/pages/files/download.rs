@@ -2,6 +2,9 @@
 //!
 //! An uploaded file never runs as a page. The browser may display only a file that begins like a JPEG, PNG or WebP of a sane
 //! size. Any other file is a download with a generic media type, whatever its name or its sender claimed.
+//!
+//! A sane size is at most 110 megapixels, which `imagesize` reads without decoding a pixel. A download has a neutral
+//! name, and keeps its extension only if that is on a short list.
 
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;

@@ -1,4 +1,6 @@
 //! The last 30 days of one server's availability, as a bar and as a sentence. This module does no I/O.
+//!
+//! A day for which the answering node cannot vouch is grey, so missing evidence never looks like a day without outages.
 
 use crate::common::time;
 use crate::common::time::Zone;

@@ -3,6 +3,10 @@
 //!
 //! Pruning leaves delete markers too. Readers start from heads, so only a pruned head has to stay hidden. The server's
 //! timestamps, which a thief cannot choose, distinguish a pruned head from a head that a thief deleted.
+//!
+//! Readers try up to eight versions, and warn if they needed a hidden one. A visible pruned head would name removed
+//! files and look like damage. A deleted head counts as pruned if the bucket had received one at least 29 days younger
+//! before the deletion.
 
 use super::api::CallError;
 use super::{Bucket, xml};

@@ -4,6 +4,8 @@
 //! ```text
 //! recovery key ─► recovery slot ─► root key ─► cluster key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
 //! ```
+//!
+//! Each head names the cluster's former public keys, so that backups to an existing disk continue after a key rotation.
 
 use super::erasures::ErasedKey;
 use super::lineage::{Fork, TimelineId};

@@ -10,6 +10,11 @@
 //! each other (docs/decisions/storage.md).
 //!
 //! If that rule ever joins two timelines, the replay detects that the rows differ from the recorded totals, and stops.
+//!
+//! A quorum recovery does not record how many entries of its ancestor it could see. It continues an ancestor only if
+//! that ancestor's entries end at the fork or before the recovery.
+//!
+//! A timeline that was set aside counts again once it writes a new head.
 
 use super::catalog::{Catalog, RestorablePeriod, periods};
 use super::lineage::{Fork, TimelineId};

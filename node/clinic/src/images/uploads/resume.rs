@@ -5,6 +5,9 @@
 //!             └ no: read its row ─► notes of all placed nodes ─► chunks without a gap, each read, decrypted and hashed ─► next
 //! ```
 //! Notes only say where to look. The node reuses a chunk only after it has verified the bytes.
+//!
+//! An upload keeps the version of the key that it began with, even across a key rotation, so that its chunks stay the
+//! same when it is resumed.
 
 use super::copies::UploadCopies;
 use super::session::{Intake, UploadSession};

@@ -1,5 +1,7 @@
 //! Gets an upload onto enough sites. The commit needs two, and a node that accepts no chunks is replaced by another.
 //! After the commit, this module sends the remaining copies and logs their receipts.
+//!
+//! The receiving node turns to the off-site node as soon as another holder's answer to a Hello is overdue.
 
 use super::copies::{TargetSite, UploadCopies};
 use super::session::UploadSession;

@@ -6,6 +6,9 @@
 //! ```
 //! Only this module proposes the commit of an image. It does so with receipts from two sites for each part, and answers
 //! after the commit is applied. No other answer promises that the image is stored.
+//!
+//! The node commits under a request id of its own, or every retry of the client would get a stored refusal such as "a
+//! receipt is too old".
 
 use super::copies::UploadCopies;
 use super::resume::{PERMIT_TIMEOUT, RemoteSearch};

@@ -1,5 +1,8 @@
 //! Finds the probable duplicates of one patient, or all such pairs in the cluster. The results are not stored, so a correction, a
 //! merge or an erasure ends a warning at once.
+//!
+//! For a reader who may not open the duplicate's chart, the chart stops saying "no known allergy", whatever the
+//! duplicate holds. A program gets the warning about a duplicate only if it may access that patient.
 
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;

@@ -6,6 +6,8 @@
 //! ```
 //! A task does this in the background. A search first does any remaining work, so it never sees a table that is older than the
 //! rows. A search is refused only during a long first listing, so that the client asks another node.
+//!
+//! The node wipes an erased patient from the table before it reports the erasure.
 
 use crate::patients::PatientRegistry;
 use crate::pipeline::index::IndexState;

@@ -1,4 +1,7 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only.
+//!
+//! If more than 50 patients match, two nodes may show different ones. Exact names come first, because no further word
+//! could find them.
 
 mod duplicates;
 pub mod index;

@@ -2,6 +2,9 @@
 //!
 //! A forecast only grows. When the rows below it change, a new one is built and takes its place. A call keeps the one that it began
 //! with, so it never sees a provisional row without knowing that the row is provisional.
+//!
+//! While the node rebuilds the forecast after a change, an agenda may show a provisional booking beside a confirmed one
+//! in the same slot.
 
 use super::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;

@@ -5,6 +5,9 @@
 //!                 all that a role allows  other units' charts need an emergency          the day's agenda and allergies
 //! ```
 //! An extension is a request in the outbox. So it survives a restart, reaches the audit trail, and ends with its outage.
+//!
+//! The time that counts is the larger of the running time without a majority, and the time on the clock minus 30 days.
+//! The code that records reads for the audit trail enforces the limit, because all content passes through it.
 
 use super::settings::EXTENDED_MAX;
 use crate::pipeline::Error;

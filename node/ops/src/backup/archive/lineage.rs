@@ -1,5 +1,7 @@
 //! Derives the lineage in archive heads from the recoveries in the rows. Every node of a timeline has the same rows, so all nodes
 //! write the same lineage, at any format level.
+//!
+//! The rows keep the last 16 recoveries, and an older ancestor counts as a separate branch.
 
 use plantao_net::archive::{Fork, TimelineId};
 use plantao_node_rules::base::digest;

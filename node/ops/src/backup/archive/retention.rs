@@ -5,6 +5,9 @@
 //!  └ expired ┘base   ┊ next base  │         newest
 //!                 cutoff          └ intermediate: only makes a restore faster
 //! ```
+//!
+//! A large import causes a snapshot, to spare a restore its replay. So does an erasure, at most once a week, so that
+//! the patient's rows expire with the older snapshot.
 
 use plantao_net::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, periods};
 use std::collections::{BTreeMap, BTreeSet};

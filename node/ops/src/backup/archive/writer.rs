@@ -3,6 +3,8 @@
 //! ```text
 //! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, with a snapshot or once some are destroyed ─► revoked certificates ─► head
 //! ```
+//!
+//! A run writes only the new keys, because a daily full set would be most of what a small cluster uploads.
 
 use super::content::{ArchivedEntry, CONTENT_BYTES, LogFile, RowTotals, RowsFile, SnapshotEnd};
 use super::error::ArchiveWriteError;

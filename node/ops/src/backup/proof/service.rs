@@ -1,5 +1,7 @@
 //! The admin service with which operators and auditors prove and list copies. `proof` does the proving. This module
 //! limits the requests and streams the progress.
+//!
+//! A node runs one proof at a time, and a report names at most 1,000 findings.
 
 use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
 use futures_util::stream;

@@ -6,6 +6,8 @@
 //! new node: listens on listen.peer ─► CallBack(peer_address, nonce) ─► member: connects there, reads ─► the same nonce?
 //! ```
 //! The request needs a token or an invitation, because the member connects to any address that the request names.
+//!
+//! A member never calls its own loopback address for a remote caller.
 
 use plantao_net::transport::{ChannelOptions, ClientTls, Network, Target, channel};
 use plantao_node_base::config::address;

@@ -12,6 +12,9 @@
 //! `apply`, while it already votes and accepts entries. The applier thread makes every write to the state, so no async
 //! thread waits for the engine, and a frozen view is taken exactly between two groups. An entry that does not decode
 //! stops the node, because skipping it would make replicas differ.
+//!
+//! While a snapshot is built, the node keeps up to 32 MiB of old values that the snapshot has not read yet. If it needs
+//! more, the snapshot starts again, and after three attempts the node stops applying entries until all rows are read.
 
 use std::io;
 use std::path::Path;

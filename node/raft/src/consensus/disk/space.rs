@@ -7,6 +7,9 @@
 //! free < reserve / 4    full   entries are refused; heartbeats, votes and reads go on, and nothing of it is lost
 //! ```
 //! The rest of the reserve is for checkpoints, merges and snapshots, which free space.
+//!
+//! A silent node is assumed to have space, because too many silent nodes are a lost majority and not a full disk. A
+//! disk that fills completely within one second still stops its node.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU8, Ordering};

@@ -1,4 +1,8 @@
 //! Times the writes to this node's disk, to detect a disk that hangs or is very slow while the process keeps running.
+//!
+//! A write of five seconds counts as hanging: that is far above the sync of a busy disk, and leaves time for a failover
+//! within 15 s. A voter whose syncs are often slow counts as no spare either, because a vote needs two syncs within the
+//! shortest election timeout.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -7,6 +7,8 @@
 //! its memory is nearly used up         imports slow down
 //! the leader cannot get a write done   every node treats that like a lost majority
 //! ```
+//!
+//! A voter that has applied nothing for a minute holds up no import.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -6,6 +6,9 @@
 //! stop  ─► no more entries ─► Hello to every member ─► save the members' progress
 //! ```
 //! A voter that is off is not waited for. It asks for the others' starts itself when it returns.
+//!
+//! A starting node waits up to 5 s. It tells each voter itself, because followers exchange no Raft messages. A node
+//! that cannot save a start accepts the peer anyway, so a majority never depends on that file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -17,6 +17,10 @@
 //! still refused.
 //!
 //! An unsaved start cannot expose a rollback once this node has restarted, so each start is saved before its messages count.
+//!
+//! A restart looks like a clone at first. So this node accepts a later start once the earlier connection has closed or
+//! has been silent for 3 s. It disregards the closing if the earlier start is heard again, because a link that fails
+//! for a moment closes connections too.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -2,6 +2,10 @@
 //!
 //! Only the leader sends entries, so a member that it does not reach stops working. A relay usually bridges a cut link, but two
 //! slow links in a row may be too slow for heartbeats.
+//!
+//! The leader does not hand over by itself to a voter that, within the last minute, missed a member that the leader
+//! reaches. That applies to the preferred node too, or leadership would move back and forth. A voter that reaches more
+//! members takes over even if it is the off-site node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

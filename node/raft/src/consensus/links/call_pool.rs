@@ -5,6 +5,9 @@
 //! request ─► queue of one ─► call, open for as long as both sides are there ─► its answer ─► next request
 //! ```
 //! One call per request costs both nodes twice as much, for headers, a new stream and the service layers.
+//!
+//! Each call carries one request at a time, and a failure ends the call, so a late answer is never taken for that of
+//! the next request.
 
 use std::sync::{Mutex, PoisonError};
 

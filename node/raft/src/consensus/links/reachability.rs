@@ -11,6 +11,12 @@
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that accept
 //! no incoming connections never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
 //! whether a node has provisional work to deliver, what it offers to the gateway, and its evidence about itself.
+//!
+//! Reports give ages instead of timestamps, because clocks differ. Above eight nodes, a Hello carries only the changed
+//! reports and an eighth of the others, or their load would grow with the square of the nodes.
+//!
+//! The rule for relayed links keeps no history, so it also reports a link between a unit with only IPv6 and one with
+//! only IPv4.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -6,6 +6,9 @@
 //! | an operator | the public and the admin port of a member |
 //!
 //! A request names a member by its number and never an address. The port at the far end checks the caller once more.
+//!
+//! The relay checks each caller's certificate and membership again every 2 s, and carries at most 2,048 tunnels, 384 of
+//! them for one caller.
 
 use super::super::acceptor::TunnelCall;
 use super::super::identity::PeerIdentity;

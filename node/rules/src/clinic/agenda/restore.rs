@@ -7,6 +7,10 @@
 //!
 //! A booking's original document is never rewritten, so the bytes that a client stored stay intact. Corrections are stored beside
 //! it. Each version holds those corrections and the patient's confirmation, and a restore brings both back.
+//!
+//! The caller needs the right to change each booking in both its current and its former unit. The reason is stored
+//! once, under a unit's key, because the bookings belong to many patients. An existing encaixe of another patient does
+//! not block a returning booking, because it was allowed to share that time.
 
 use super::commands::load_at_version;
 use super::rights::scope;

@@ -5,6 +5,10 @@
 //! marks by patient ─────────────────┐
 //! marks of each opened day or week ─┴► merged by place ─► entries, of which a page reads only its own
 //! ```
+//!
+//! `plantao audit who` uses the stored versions of a patient's bookings to find the agendas that showed that patient.
+//! One professional's week counts as the whole unit's week. The answer joins one person's agendas of one day, so that
+//! they do not bury the reads of the chart.
 
 use super::rows::{AuditPosition, audit_by_day_key, audit_by_patient_key, position_of_key, run_containing};
 use crate::base::id::PatientId;

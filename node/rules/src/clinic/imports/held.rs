@@ -10,6 +10,9 @@
 //! c7 list u8 |  source | 00 | item[16] | patient[16]   ImportId: the items that still wait
 //! ```
 //! An item whose patient is in doubt has no content, because the content may be another person's.
+//!
+//! A record that only needs a clinician's decision is stored encrypted as its first version, so the approval needs no
+//! key and keeps the id.
 
 use super::rows;
 use crate::base::id::{ImportId, PatientId, RecordId, UnitId};

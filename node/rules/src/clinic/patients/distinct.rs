@@ -1,4 +1,6 @@
 //! Marks similar registrations as different people, such as twins. Each registration has a row that lists the others.
+//!
+//! Registering a patient despite the form's warning sets no such mark, because that click causes most duplicates.
 
 use super::commands::check_active;
 use crate::base::id::PatientId;

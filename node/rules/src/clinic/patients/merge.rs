@@ -1,4 +1,8 @@
 //! Merges two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
+//!
+//! After a separation, entries from the time of the merge stay with the main registration, because nobody can tell whom
+//! they were about. So both charts warn until a professional writes in each. Two merged registrations cannot be
+//! separated while they hold the same CPF.
 
 use super::commands::check_active;
 use super::rows;

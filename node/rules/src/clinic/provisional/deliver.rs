@@ -1,4 +1,7 @@
 //! Delivers one provisional request. The wrapped command's own rule decides, as if the command had just been sent.
+//!
+//! An emergency access or a sign-in is valid from the time at which the unit accepted it, so its delivery grants no
+//! further time.
 
 use super::rows::{self, DeliveryResultRow, DeliveryState, PendingItemTopic, PendingRow};
 use crate::base::digest;

@@ -9,6 +9,12 @@
 //! ```
 //! Only logs of 0.4.0 and earlier hold `StageLayout`, and a `ChangeMembers` that applies what was staged.
 //! A removed node never comes back: its id is never reused, and its chunk directory no longer counts.
+//!
+//! A computer's backup may arrive while the leader counts a leaving node's files. So `ReleaseMember` names the receipts
+//! and the layout's version from before the count, and the rules refuse it if either has changed.
+//!
+//! Below format level 8 no member can be leaving, so a replacement takes its place only after the files are copied, and
+//! a removal that must wait is refused.
 
 use super::cluster::{self, create_token};
 use super::rows::{self, ChunkTotals, JoinTokenRow, NODES_MAX};

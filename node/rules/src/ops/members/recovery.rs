@@ -3,6 +3,8 @@
 //!
 //! Every node that had an id at the time and was not kept has left, and can rejoin only under a new id. So the newest recovery
 //! alone decides which nodes are gone, and its row needs no list of them.
+//!
+//! `NoteRecovery` has the rights of a node, which every version knows, so all versions decide it alike.
 
 use super::rows::{self, StoreRow};
 use super::stores::retire_store;

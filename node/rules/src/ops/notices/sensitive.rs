@@ -3,6 +3,9 @@
 //! the access of programs.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
+//!
+//! A change of the mail settings is announced through the former server, because the new one may accept the message and
+//! discard it. Server and login change only together, so an operator cannot send the stored password to another server.
 
 use super::outbox::enqueue;
 use super::rows::{self, Notice};

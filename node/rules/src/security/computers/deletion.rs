@@ -2,6 +2,10 @@
 //! opened. The leader drops the file 30 days later.
 //!
 //! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
+//!
+//! When the rules refuse to delete the last complete snapshot, `restic forget --prune` would go on and delete its data.
+//! So they also end the permission to prune, and restore what was deleted under it. If packs are deleted while no index
+//! file is, the index names missing data, and the computer *needs repair*.
 
 use super::accounts::authorized_computer;
 use super::files::{into_effects, quota_charge, reinstate, remove_from_deleted_index};

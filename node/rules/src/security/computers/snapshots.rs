@@ -5,6 +5,9 @@
 //! |---|---|
 //! | a script that reports | once the script has reported its id |
 //! | a script that reports only failures, or restic alone | unless a failure is reported for its run |
+//!
+//! A script that reports sends its files to `/restic/NAME/reported/`, so a crash before its report leaves the snapshot
+//! incomplete.
 
 use super::accounts::{authorized_computer, save_computer};
 use super::rights::right_on_computer;

@@ -10,6 +10,9 @@
 //!
 //! A restore to an earlier time takes the tokens from the backup's newest rows. A restore from a disk that is older than the
 //! erasure computes them before it drops the keys that the erasure list names.
+//!
+//! A token covers an identifier's value, with the whole name or with the first name and birth date. Tokens written at
+//! registration would miss the patients from below format level 7.
 
 use crate::base::id::{ImportId, PatientId};
 use crate::base::time::ClusterTime;

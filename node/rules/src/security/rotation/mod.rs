@@ -6,6 +6,9 @@
 //!                                                           Switch ─► Rewrap … ─► the former epoch is gone ─► purge
 //! ```
 //! The root key itself never enters the log. Units fetch it from each other, and report that with `NoteRoot`.
+//!
+//! Backup accounts and the gateway's secrets stay valid only if every rotation since their creation states that the
+//! keys were not exposed, so none is ever revived. A restore that finds no such statement assumes an exposure.
 
 mod decision;
 mod restore;

@@ -11,6 +11,9 @@
 //!
 //! incarnation     = "PLTSTOR1" | incarnation[16] | CRC-32 of bytes 0 to 23, u32 BE                       28 bytes
 //! ```
+//!
+//! The chunks lie in one level of 256 directories. With two levels, nearly every write would create and sync a
+//! directory.
 
 use super::check_times;
 use super::index::{ChunkIndex, UnixSeconds};

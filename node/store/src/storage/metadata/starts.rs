@@ -4,6 +4,9 @@
 //! Peers remember the last start that they heard of. A directory that was restored, or that runs on two servers, continues from
 //! an earlier start, so its list has a different id where the peers expect the known one. The record is written to both slots of
 //! its file, because a node that lost it would look rolled back.
+//!
+//! A count alone would not expose a copy of a stopped node: the original and the copy both count a sixth start. They
+//! draw different ids for it.
 
 use std::fmt;
 use std::path::Path;

@@ -6,6 +6,10 @@
 //! its row  = seal(content digest[32] | checksum of the other rows u128 BE | of the history u128 BE), in every write of the meta row
 //! ```
 //! The checksum can only confirm rows. If it is missing or differs, the start decrypts every row and checks the content digest.
+//!
+//! Without the secret, a person with the disk could remove a row and make up for it with another. SipHash (`siphasher`)
+//! is faster than BLAKE3 for short rows. The checksum cannot show that a bug stored a wrong content digest, but each
+//! snapshot decrypts all rows and does.
 
 use super::engine::{RawBatch, RawView, catch_panic};
 use super::meta::FieldReader;

@@ -7,6 +7,10 @@
 //! a missing row, any other list, a deletion                                                ─► finish the check first
 //! ```
 //! A caller that needs the check runs its steps itself, so it depends on no background task and on no lock outside this module.
+//!
+//! The start checks the numbers of the last 10,000 entries of the audit trail. An erasure and a snapshot also wait for
+//! the check, and if one log entry waits, so do those after it. If the check finds damage, the node stops, and rebuilds
+//! its rows at the next start.
 
 use super::checksum::StoredRowsChecksum;
 use super::engine::{RawBatch, catch_panic};

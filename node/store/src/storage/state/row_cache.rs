@@ -4,6 +4,8 @@
 //!
 //! The cache always matches the engine. Readers fill it under the shared lock of one index, and writers change it under
 //! the exclusive lock, in the same step as the engine.
+//!
+//! The caches hash with `foldhash`, which needs fewer instructions than SipHash.
 
 use foldhash::fast::RandomState;
 use plantao_node_base::memory;

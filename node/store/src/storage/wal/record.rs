@@ -10,6 +10,10 @@
 //! The engine drops a last record that ends early, as a crash leaves it, and refuses any other damage. Damage must
 //! never look like an early end, so every field that determines a record's length has its own check. The count and
 //! length of a run have a CRC-32. Each value has a leading tag, which exposes a flipped type or option byte at once.
+//!
+//! A record holds up to 32 KiB of entries, because the engine keeps memory for each record. One flipped bit costs that
+//! whole record. A purge removes whole records, so a few applied entries may reappear after a start. The committed
+//! index gets no sync of its own, because it is only a hint for the next start.
 
 use super::{EntryId, LogEntry, PayloadCipher, StoredVote};
 use crate::storage::wal::payload_cipher::PayloadDecryptError;

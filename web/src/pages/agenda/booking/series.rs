@@ -1,4 +1,7 @@
 //! The sessions that a new booking's form asks for, each with a room. A person sees a series before it is booked.
+//!
+//! The ids of a series follow from the form's id, so a form that is sent again creates nothing twice. The form carries
+//! a digest of its preview, and the web app books only if it finds the same dates and rooms again.
 
 use super::vacancy::{BookingSubject, Vacancy, is_free, typed_slot};
 use crate::common::problem::Problem;

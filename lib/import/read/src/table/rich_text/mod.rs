@@ -1,4 +1,7 @@
 //! Converts cells that hold HTML, RTF or JSON to plain text.
+//!
+//! The *first reading* of a text decodes only basic HTML entities. It drops RTF's quotes and bullets, the numbers of
+//! lists, the borders of cells and the marks of pictures.
 
 pub(super) mod entities;
 mod html;

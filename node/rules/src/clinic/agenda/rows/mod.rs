@@ -8,6 +8,8 @@
 //! 43, 44                                                         see `versions`
 //! 45 of u8 | id[16]                                              blocks of a professional or room
 //! ```
+//!
+//! The keys of the rows `41` contain all that the check for overlapping bookings needs, so that check decrypts no row.
 
 mod versions;
 

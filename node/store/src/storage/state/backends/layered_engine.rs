@@ -6,6 +6,10 @@
 //! a value in the layer:  the row's value | 0x01,  or empty for a row that is deleted from the base
 //! ```
 //! Only the layer is ever changed, so a batch stays atomic. A rewrite of the rows makes the next base.
+//!
+//! When the layer reaches a quarter of the base, the node copies all rows into the next base while writes go on. So
+//! sled normally holds four fifths of the rows or more, but less during an import, in a tiny cluster, or while the disk
+//! has no room for the copy.
 
 use super::fjall_engine::FjallEngine;
 use super::sled_base::SledBase;

@@ -14,6 +14,8 @@
 //!
 //! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader calls the engine, or waits long
 //! for `live`, only inside `may_block`, and `meta` can be read without locking `live`.
+//!
+//! The lock of the rows is `parking_lot`'s, because a reader needs a timeout.
 
 mod rewrite;
 mod views;
