@@ -207,7 +207,8 @@ impl<'a> Contract<'a> {
                     && only.type_name() == ".plantao.public.v1.WriteOutcome"
                     && only.name() == "outcome"
                 {
-                    let (name, function) = (method.name(), snake_case(method.name()));
+                    let name = method.name();
+                    let function = snake_case(method.name());
                     let _ = writeln!(writes, "/// Sends [`{name}`]({client}::{function}).\n{function}({name}Request);");
                 }
             }
@@ -237,7 +238,8 @@ fn unary_impls(set: &FileDescriptorSet) -> String {
                     continue;
                 }
                 let path = format!("/{}.{}/{}", file.package(), service.name(), method.name());
-                let (request, response) = (rust_path(method.input_type()), rust_path(method.output_type()));
+                let request = rust_path(method.input_type());
+                let response = rust_path(method.output_type());
                 let _ = writeln!(
                     text,
                     "impl Unary for {request} {{ const PATH: &'static str = \"{path}\"; type Response = {response}; }}"
@@ -284,9 +286,12 @@ fn plane_modules(set: &FileDescriptorSet) -> String {
 
 /// Our trait of a service, and tonic's `generated` trait for each type that implements ours.
 fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
-    let (name, mut declared, mut forwarded) = (service.name(), String::new(), String::new());
+    let name = service.name();
+    let mut declared = String::new();
+    let mut forwarded = String::new();
     for method in &service.method {
-        let (mut input, mut output) = (rust_path(method.input_type()), rust_path(method.output_type()));
+        let mut input = rust_path(method.input_type());
+        let mut output = rust_path(method.output_type());
         if method.client_streaming() {
             input = format!("tonic::Streaming<{input}>");
         }
@@ -296,7 +301,8 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
             forwarded += &format!("type {stream} = <T as {name}>::{stream};\n");
             output = format!("Self::{stream}");
         }
-        let (function, answer) = (snake_case(method.name()), format!("Result<Response<{output}>, Status>"));
+        let function = snake_case(method.name());
+        let answer = format!("Result<Response<{output}>, Status>");
         declared +=
             &format!("fn {function}(&self, request: Request<{input}>) -> impl Future<Output = {answer}> + Send;\n");
         forwarded += &format!(
@@ -312,7 +318,8 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
 
 /// The function that lists the methods of a service: `agenda` for `AgendaService`.
 fn method_table(service: &ServiceDescriptorProto, generated: &str, package: &str) -> String {
-    let (name, count) = (service.name(), |is_stream| if is_stream { "many" } else { "one" });
+    let name = service.name();
+    let count = |is_stream| if is_stream { "many" } else { "one" };
     let add = |method: &MethodDescriptorProto| {
         format!(
             "methods.taking_{}(\"/{package}.{name}/{}\", &service, |service, request| service.{}(request), {});\n",

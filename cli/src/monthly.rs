@@ -105,8 +105,8 @@ impl MonthlyRoutine {
     }
 
     async fn run_step(&mut self, words: &[&str]) -> Exit {
-        let (session, line) =
-            (&self.session, format!("plantao {}", Vec::from_iter(words.iter().map(|word| shell_word(word))).join(" ")));
+        let session = &self.session;
+        let line = format!("plantao {}", Vec::from_iter(words.iter().map(|word| shell_word(word))).join(" "));
         session.out.print_remark(&format!("\n$ {line}"));
         let ended = match MonthlyStep::try_parse_from(words) {
             Ok(MonthlyStep::Backup(command)) => Box::pin(backup::run(command, session)).await,

@@ -149,7 +149,8 @@ pub(crate) fn parse_span_ms(text: &str) -> Option<i64> {
 pub(crate) fn seconds_parser(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, String> + Clone {
     move |text| {
         let seconds = text.parse().ok().or_else(|| u64::try_from(parse_span_ms(text)? / 1_000).ok());
-        let (min, max) = (range.start().to_string(), range.end().to_string());
+        let min = range.start().to_string();
+        let max = range.end().to_string();
         seconds.filter(|it| range.contains(it)).ok_or_else(|| text!("cli-seconds-within", min, max).to_string())
     }
 }

@@ -91,7 +91,8 @@ fn without_help(command: Command) -> Command {
 fn pages(command: Command) -> io::Result<Vec<Page>> {
     let mut root = without_help(command);
     root.build();
-    let (mut found, mut waiting) = (Vec::new(), vec![&root]);
+    let mut found = Vec::new();
+    let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
         found.push(page(command)?);
         waiting.extend(command.get_subcommands().filter(|below| !below.is_hide_set()));

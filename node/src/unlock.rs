@@ -92,7 +92,8 @@ pub(super) const NOT_LOCKED: Phrase = Phrase("server-server-not-locked");
 
 impl UnlockService {
     async fn keep_unlocked(&self) {
-        let (attempt, mut logged) = (u64::from_be_bytes(random(&SystemEntropy)), None);
+        let attempt = u64::from_be_bytes(random(&SystemEntropy));
+        let mut logged = None;
         dns_cache::load_cache(&DataDir::new(&self.config.node.data_dir).resolved_names());
         while self.key_store.exists() && self.key_store.folder.socket().exists() {
             let closure =
@@ -121,8 +122,8 @@ impl UnlockService {
             warn!(error = format!("{error:#}"), "no unlock server can unlock this server");
             LockReason::NoAnswer
         };
-        let (sealed, mut closure) =
-            (self.key_store.read().map_err(|_| LockReason::Damaged)?, LockReason::NoUnlockServer);
+        let sealed = self.key_store.read().map_err(|_| LockReason::Damaged)?;
+        let mut closure = LockReason::NoUnlockServer;
         let unlock_client = unlock_client(&self.config, &sealed.seed).map_err(failed)?;
         for unlock_server in &sealed.unlock_servers {
             match unlock_client.request_secret(unlock_server, self.key_store.routers(), attempt).await {
@@ -147,7 +148,8 @@ impl UnlockService {
     }
 
     async fn serve(&self, mut stream: UnixStream) -> anyhow::Result<()> {
-        let (user, mut line) = (stream.peer_cred()?.uid(), Zeroizing::new(String::new()));
+        let user = stream.peer_cred()?.uid();
+        let mut line = Zeroizing::new(String::new());
         timeout(CALLER_TIME_MAX, BufReader::new((&mut stream).take(MESSAGE_BYTES_MAX)).read_line(&mut line)).await??;
         let request = serde_json::from_str(&line)?;
         let answer = may_block(|| self.answer(request, user)).map_err(|error| format!("{error:#}"));

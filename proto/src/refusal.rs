@@ -39,7 +39,8 @@ pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool
 
 /// Like [`coded_status`], but with advice for this specific case.
 pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
-    let (mut status, help) = (localized_status(grpc, text), Text::of(&help));
+    let mut status = localized_status(grpc, text);
+    let help = Text::of(&help);
     insert_text(&mut status, HELP_TEXT_KEY, &help);
     let metadata = status.metadata_mut();
     metadata.insert(CODE_KEY, MetadataValue::from(code));

@@ -133,7 +133,8 @@ async fn serve(options: server::options::Options) -> anyhow::Result<()> {
     let (http_listener, https_listener) =
         (server::listener::bind(options.http).await?, server::listener::bind(options.https).await?);
     log(format_args!("ready http={} https={}", options.http, options.https));
-    let (root_pem, mut terminate) = (certificate.root_pem(), signal(SignalKind::terminate())?);
+    let root_pem = certificate.root_pem();
+    let mut terminate = signal(SignalKind::terminate())?;
     let [http_router, https_router] = [Scheme::Http, Scheme::Https].map(|scheme| lock.router(scheme, root_pem.clone()));
     tokio::select! {
         // Polling in order makes an unlocked server install its routes before it accepts the first connection.

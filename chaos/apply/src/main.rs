@@ -27,7 +27,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const GROUP_ENTRIES: usize = 16;
 
 fn main() -> anyhow::Result<()> {
-    let (directory, log) = (tempfile::tempdir()?, visits::log());
+    let directory = tempfile::tempdir()?;
+    let log = visits::log();
     let store = open(directory.path())?;
     apply_log(&*store, &log)?;
     println!("{} {}", log.len(), data_encoding::HEXLOWER.encode(&store.meta().content));
@@ -38,8 +39,8 @@ fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
     let levels = Arc::new(FormatLevels::unmarked(LEVEL_NEWEST));
     levels.mark_reached(LEVEL_NEWEST)?;
     let seal = StorageCipher::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
-    let (seal, owner) =
-        (Arc::new(seal.with_levels(levels)), StateOwner { cluster: CLUSTER, incarnation: 1, node: NODE });
+    let seal = Arc::new(seal.with_levels(levels));
+    let owner = StateOwner { cluster: CLUSTER, incarnation: 1, node: NODE };
     let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
     let options = open_state::StateOptions {
         dir: directory.join("state"),
@@ -53,7 +54,8 @@ fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
 
 #[inline(never)]
 fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
-    let (mut at, mut chain) = (LogId { term: 1, index: 0 }, digest::CHAIN_START);
+    let mut at = LogId { term: 1, index: 0 };
+    let mut chain = digest::CHAIN_START;
     for group in log.chunks(GROUP_ENTRIES) {
         let mut rows = Overlay::new(store);
         for entry in group {

@@ -92,7 +92,8 @@ impl LogBuilder {
     }
 
     fn register_patient(&mut self) -> PatientId {
-        let (patient, key) = (PatientId::from_bytes(self.id()), self.key());
+        let patient = PatientId::from_bytes(self.id());
+        let key = self.key();
         let tokens = vec![Tag(base::digest::of_bytes(patient.as_bytes()))];
         self.append(
             Role::Reception,
@@ -119,7 +120,9 @@ impl LogBuilder {
             })
         };
         let reads = [(); READS_OF_VISIT].map(|()| self.read(patient)).into();
-        let (kind, authored_at, overlap) = ("Observation".into(), self.now(), Overlap::Refuse);
+        let kind = "Observation".into();
+        let authored_at = self.now();
+        let overlap = Overlap::Refuse;
         [
             (
                 Role::Reception,
@@ -151,7 +154,9 @@ impl LogBuilder {
 
     fn read(&mut self, patient: PatientId) -> ReadNote {
         self.reads += 1;
-        let (actor, at, object) = (actor(Role::Clinician), self.now(), Object::Record(RecordId::from_bytes(self.id())));
+        let actor = actor(Role::Clinician);
+        let at = self.now();
+        let object = Object::Record(RecordId::from_bytes(self.id()));
         ReadNote { sequence: self.reads, actor, at, object, patient: Some(patient), allowed: true, version: Some(1) }
     }
 

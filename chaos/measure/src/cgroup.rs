@@ -30,7 +30,8 @@ impl Cgroup {
 
     /// With cgroup v1 the new group goes below this process's own group. v2 forbids that while a group has processes.
     fn create(name: &str, controller: &str, [of_first, of_second]: [&'static str; 2]) -> anyhow::Result<Self> {
-        let (root, groups) = (Path::new("/sys/fs/cgroup"), fs::read_to_string("/proc/self/cgroup")?);
+        let root = Path::new("/sys/fs/cgroup");
+        let groups = fs::read_to_string("/proc/self/cgroup")?;
         let own = groups.lines().find_map(|line| line.split_once(&format!(":{controller}:/")));
         let (parent, limit) = match own.map(|(_, own)| root.join(controller).join(own)) {
             Some(own) if own.is_dir() => (own, of_first),

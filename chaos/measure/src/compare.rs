@@ -95,7 +95,8 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
     print_line(
         "kind   clients at           ops/s  p50 ms  p99 ms  CPU s/1000     ops/s  p50 ms  p99 ms  CPU s/1000   ratio",
     );
-    let (mut rows, mut held) = (Vec::new(), true);
+    let mut rows = Vec::new();
+    let mut held = true;
     for (kind, deed) in [
         (BenchKind::Write, BenchOperation::Put),
         (BenchKind::Book, BenchOperation::Book),
@@ -103,7 +104,9 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
     ] {
         for (clients, place) in places(&arguments.clients) {
             let programs = usize::from(clients);
-            let (mut of_etcd, mut of_ours, mut behind) = (Vec::new(), Vec::new(), 0);
+            let mut of_etcd = Vec::new();
+            let mut of_ours = Vec::new();
+            let mut behind = 0;
             for _ in 0..arguments.runs {
                 let before = processor_seconds(&theirs)?;
                 let answers = etcd.run(place, deed, programs, CONNECTIONS, WARMUP, duration).await?;

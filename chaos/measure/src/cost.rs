@@ -56,7 +56,8 @@ async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<Exit
 
 fn is_within_budget(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
     let text = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let (recorded, mut held) = (serde_json::from_slice::<BTreeMap<String, u64>>(&text)?, true);
+    let recorded = serde_json::from_slice::<BTreeMap<String, u64>>(&text)?;
+    let mut held = true;
     for (name, value) in figures {
         let before = recorded.get(*name).with_context(|| format!("{} lacks {name}", path.display()))?;
         let is_within = value * 100 < before * (100 + GROWTH_PERCENT_MAX);
@@ -115,7 +116,8 @@ async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> a
 
 /// Returns the command prefix that counts a program's instructions inside `function`.
 fn callgrind(function: &str, profile: &Path) -> Vec<String> {
-    let (only, to) = (format!("--toggle-collect={function}"), format!("--callgrind-out-file={}", profile.display()));
+    let only = format!("--toggle-collect={function}");
+    let to = format!("--callgrind-out-file={}", profile.display());
     ["valgrind", "--quiet", "--tool=callgrind", &only, &to].map(String::from).into()
 }
 

@@ -88,8 +88,8 @@ fn free_port() -> io::Result<u16> {
 impl Etcd {
     /// Starts one member for each node of `cluster`, with that node's certificate, in `directory`.
     pub(crate) async fn start(program: &Path, directory: &Path, cluster: &LocalCluster) -> anyhow::Result<Self> {
-        let (servers, context) =
-            (Vec::from_iter(cluster.nodes().iter().map(Node::tls_dir)), cluster.context("sistema"));
+        let servers = Vec::from_iter(cluster.nodes().iter().map(Node::tls_dir));
+        let context = cluster.context("sistema");
         let client = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
         let credentials = Credentials::load(&client, SystemTime::now()).context("the client's certificate")?;
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::default());
@@ -126,7 +126,8 @@ impl Etcd {
     }
 
     async fn ready(&mut self) -> anyhow::Result<()> {
-        let (deadline, directory) = (Instant::now() + START_MAX, &self.directory);
+        let deadline = Instant::now() + START_MAX;
+        let directory = &self.directory;
         let channels = self.channels(&self.clients, self.clients.len())?;
         loop {
             let mut answered = 0;
@@ -206,13 +207,14 @@ impl Etcd {
 
     /// Sends `signal` to the leader, starts a put at a follower once per `every`, and returns the time until one succeeds.
     pub(crate) async fn interrupt(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
-        let (leader, followers) =
-            (self.ports(ClientTarget::Leader).await?[0], self.ports(ClientTarget::Follower).await?);
+        let leader = self.ports(ClientTarget::Leader).await?[0];
+        let followers = self.ports(ClientTarget::Follower).await?;
         let channels = self.channels(&followers, followers.len())?;
         let nth = self.clients.iter().position(|port| *port == leader).context("etcd has no leader")?;
         let (member, command) = &mut self.members[nth];
         kill_process(member.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).context("etcd has ended")?, signal)?;
-        let (began, mut puts) = (Instant::now(), JoinSet::new());
+        let began = Instant::now();
+        let mut puts = JoinSet::new();
         for channel in channels.into_iter().cycle() {
             anyhow::ensure!(began.elapsed() < START_MAX, "etcd has no leader after {START_MAX:?}");
             puts.spawn(async move { put(&channel, 0).await });
@@ -245,7 +247,8 @@ impl Etcd {
             let (channel, next) = (channels[nth % channels.len()].clone(), Arc::clone(&self.next));
             running.spawn(async move { work(operation, &channel, &next, begin, end).await });
         }
-        let (mut times, mut errors) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut errors = 0;
         while let Some(done) = running.join_next().await {
             let (took, failed) = done?;
             times.extend(took);
@@ -269,7 +272,8 @@ async fn work(
     begin: Instant,
     end: Instant,
 ) -> (Vec<u64>, u64) {
-    let (mut times, mut errors) = (Vec::new(), 0);
+    let mut times = Vec::new();
+    let mut errors = 0;
     loop {
         let started = Instant::now();
         if started >= end {

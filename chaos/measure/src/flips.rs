@@ -209,8 +209,8 @@ async fn flip_on_running_cluster(
 ) -> anyhow::Result<()> {
     let at = usize::try_from(rng.below(3))?;
     populated.cluster.kill(at).await?;
-    let (data, log) =
-        (populated.cluster.nodes()[at].data_dir().to_owned(), populated.cluster.nodes()[at].log().to_owned());
+    let data = populated.cluster.nodes()[at].data_dir().to_owned();
+    let log = populated.cluster.nodes()[at].log().to_owned();
     let aside = workspace.directory.with_extension("aside");
     copy(&data, &aside)?;
     let log_offset = fs::read_to_string(&log)?.len();

@@ -266,7 +266,8 @@ async fn during_snapshot(
     while !makes_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
         written += work(large, BenchKind::Write, 2).await?.ops;
     }
-    let (duration, clients) = (Duration::from_secs(arguments.seconds), usize::from(arguments.clients));
+    let duration = Duration::from_secs(arguments.seconds);
+    let clients = usize::from(arguments.clients);
     let mut taken = Vec::new();
     while makes_snapshot(large) && taken.len() < usize::from(arguments.runs) {
         let (turn, _) =

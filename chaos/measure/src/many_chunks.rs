@@ -226,7 +226,9 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
     for patient in stage.patients() {
         galleries.push(ImageGenerator::prepare(cluster, stage.unit(), *patient, size).await?);
     }
-    let (galleries, next, started) = (Arc::new(galleries), Arc::new(AtomicU64::new(0)), Instant::now());
+    let galleries = Arc::new(galleries);
+    let next = Arc::new(AtomicU64::new(0));
+    let started = Instant::now();
     let mut clients = JoinSet::new();
     for nth in 0..usize::try_from(arguments.clients)? {
         let cluster = cluster.spread(nth);
@@ -259,9 +261,11 @@ async fn scrub(cluster: &LocalCluster, budget: u64) -> anyhow::Result<(Vec<u64>,
     let mut rates = Vec::new();
     let began = Instant::now();
     for _ in 0..SCRUB_SAMPLES_MAX {
-        let (before, started) = (read()?, Instant::now());
+        let before = read()?;
+        let started = Instant::now();
         tokio::time::sleep(SCRUB_TIME).await;
-        let (after, took) = (read()?, started.elapsed());
+        let after = read()?;
+        let took = started.elapsed();
         let rate = |(after, before): (u64, u64)| (after.saturating_sub(before) as f64 / took.as_secs_f64()) as u64;
         rates = after.into_iter().zip(before).map(rate).collect();
         if rates.iter().all(|rate| is_within_budget(*rate, budget)) {
@@ -297,8 +301,9 @@ fn print_summary(figures: &Figures) -> bool {
         let (rate, budget) = (node.scrub_bytes_per_second, figures.scrub_budget);
         let line = format!("{name}: scrub reads {rate} bytes a second of {budget}");
         goal(line, is_within_budget(rate, budget));
-        let (peak, most, storing) =
-            (node.resident_peak_bytes, figures.memory_goal_bytes, node.resident_storing_bytes >> 20);
+        let peak = node.resident_peak_bytes;
+        let most = figures.memory_goal_bytes;
+        let storing = node.resident_storing_bytes >> 20;
         let line = format!("{name}: at most {} MiB resident since its start (at most {})", peak >> 20, most >> 20);
         goal(line, peak <= most);
         print_line(&format!(

@@ -198,7 +198,8 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         load.acknowledged_after(started, 1).await?;
         firsts.push(millis(started.elapsed()));
         if nth % PROGRESS_EVERY == 0 {
-            let (ledger, seconds) = (load.ledger(), began.elapsed().as_secs());
+            let ledger = load.ledger();
+            let seconds = began.elapsed().as_secs();
             let (restart, first) = (restarts.last().unwrap_or(&0), firsts.last().unwrap_or(&0));
             let acknowledged = ledger.acknowledged.len();
             print_line(&format!(
@@ -225,7 +226,8 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         let index = testbed.cluster.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
         testbed.cluster.stop_all().await?;
         for node in testbed.cluster.nodes() {
-            let (data, recovery_key) = (node.data_dir().to_owned(), testbed.cluster.recovery_file());
+            let data = node.data_dir().to_owned();
+            let recovery_key = testbed.cluster.recovery_file();
             let scratch = workspace.directory.join(format!("replay-{}", node.name()));
             let replayed =
                 tokio::task::spawn_blocking(move || replay_archive(&data, &recovery_key, &scratch, index)).await?;

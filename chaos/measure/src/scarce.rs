@@ -159,7 +159,9 @@ async fn phase(
     let other = units.map(|(at, _)| at).find(|at| *at != leader).context("a network of one unit")?;
     let at = if leads { leader } else { other };
     let node = &cluster.nodes()[at];
-    let (name, pid, log) = (node.name().to_owned(), pid_of(node)?, node.log().to_owned());
+    let name = node.name().to_owned();
+    let pid = pid_of(node)?;
+    let log = node.log().to_owned();
     let log_offset = fs::metadata(&log)?.len();
     let began = Instant::now();
     let squeeze = ResourceLimit::begin(shortage, pid)?;

@@ -232,7 +232,8 @@ impl ShapedCluster {
                 storing.join_next().await.context("nothing was being stored")???;
             }
             let endpoint = usize::try_from(nth % 2)?;
-            let (client, gallery) = (self.client.spread(endpoint), Arc::clone(&gallery));
+            let client = self.client.spread(endpoint);
+            let gallery = Arc::clone(&gallery);
             storing.spawn(async move { gallery.put(&client).await.map(drop) });
         }
         while let Some(stored) = storing.join_next().await {
@@ -243,7 +244,8 @@ impl ShapedCluster {
 
     /// Waits until images cross the slow link. Before that, no transfer could affect the bookings.
     async fn wait_for_image_transfer(&self) -> anyhow::Result<()> {
-        let (start, deadline) = (self.backlog_bytes().await?, Instant::now() + BULK_WAIT_MAX);
+        let start = self.backlog_bytes().await?;
+        let deadline = Instant::now() + BULK_WAIT_MAX;
         while self.backlog_bytes().await? >= start {
             if Instant::now() > deadline {
                 bail!("no image reached the off-site node within {} s", BULK_WAIT_MAX.as_secs());
@@ -288,7 +290,8 @@ impl<'a> ActiveLoad<'a> {
             every: Duration::from_secs(1) / arguments.writes,
             ..LoadOptions::default()
         };
-        let (backlog_before, term) = (site.backlog_bytes().await?, site.term().await?);
+        let backlog_before = site.backlog_bytes().await?;
+        let term = site.term().await?;
         let applied = AppliedIndexPoller::watch(site.admin(OFF_SITE)?.clone());
         let load = Load::start(&site.client, &options).await?;
         load.set_paused(true);
@@ -300,7 +303,8 @@ impl<'a> ActiveLoad<'a> {
         let (_, ledger) = self.load.stop().await?;
         let last = ledger.acknowledged.iter().map(|write| write.index).max().context("nothing was acknowledged")?;
         self.applied.reach(last).await;
-        let (backlog_after, term) = (self.site.backlog_bytes().await?, self.site.term().await?);
+        let backlog_after = self.site.backlog_bytes().await?;
+        let term = self.site.term().await?;
         let seen = self.applied.stop();
         let counted: Vec<&AcknowledgedWrite> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
         let bookings = counted.iter().filter(|write| write.object == ObjectKind::Booking);
@@ -402,7 +406,8 @@ impl Figures {
         let of_backlog = || runs.iter().filter(|run| run.with_backlog);
         let lag_max_ms = of_backlog().map(|run| run.lag_max_ms).max().unwrap_or(0);
         // The comparison means nothing unless the backlog lasted through every run and some images were transferred.
-        let (first, last) = (of_backlog().next(), of_backlog().next_back());
+        let first = of_backlog().next();
+        let last = of_backlog().next_back();
         let moved = first.map(|run| run.backlog_before) > last.map(|run| run.backlog_after);
         let waited = moved && of_backlog().all(|run| run.backlog_after >= arguments.backlog);
         let held = change_percent < CHANGE_MAX_PERCENT

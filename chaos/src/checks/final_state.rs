@@ -122,7 +122,8 @@ async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrai
             continue;
         }
         if entry.refusal == 0 && entry.action != "read" && watch::is_watched(&entry.object_kind) {
-            let (action, object) = (entry.action.clone(), entry.object_id.to_vec());
+            let action = entry.action.clone();
+            let object = entry.object_id.to_vec();
             audit_trail.changes.push(WatchedChange { index: entry.index, action, object, version: entry.version });
         }
         // Entries that nodes propose themselves also have a request id, which matches no call of the workload.

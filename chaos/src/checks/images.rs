@@ -70,7 +70,8 @@ pub(crate) fn check_image_reads(
 /// # Errors
 /// A node is not among the endpoints.
 pub(crate) async fn check_all(end: &FinalCheck<'_>, findings: &mut Findings) -> anyhow::Result<()> {
-    let (mut rng, violations_before) = (SeededRng::new(end.seed, STREAM), findings.count);
+    let mut rng = SeededRng::new(end.seed, STREAM);
+    let violations_before = findings.count;
     for (nth, (image, stored)) in end.image_ledger.stored().into_iter().enumerate() {
         if findings.count > violations_before {
             break;

@@ -57,7 +57,8 @@ impl OutboxCheck<'_> {
     }
 
     async fn wait_until_empty(&self, findings: &mut Findings) {
-        let (mut least, mut since) = (u32::MAX, Instant::now());
+        let mut least = u32::MAX;
+        let mut since = Instant::now();
         loop {
             let answers = join_all(self.operator.admin_nodes().iter().map(|node| node.outbox())).await;
             let waiting: Vec<Option<u32>> =

@@ -49,7 +49,8 @@ fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
 /// Searches every file below `directory`. Returns the files that contain the needle, and the number of bytes searched. A file
 /// that vanishes during the search is skipped.
 pub(crate) fn search(directory: &Path, needle: &Needle) -> io::Result<(Vec<PathBuf>, u64)> {
-    let (mut found, mut bytes) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut bytes = 0;
     let mut directories = vec![directory.to_owned()];
     while let Some(directory) = directories.pop() {
         for entry in fs::read_dir(&directory)? {
@@ -73,7 +74,8 @@ pub(crate) fn search(directory: &Path, needle: &Needle) -> io::Result<(Vec<PathB
 
 fn search_file(mut file: impl Read, needle: &Needle) -> io::Result<(bool, u64)> {
     let overlap = needle.longest_encoding().saturating_sub(1);
-    let (mut block, mut read) = (Vec::new(), 0);
+    let mut block = Vec::new();
+    let mut read = 0;
     loop {
         // Keeps the end of the previous block, because a match may span two blocks.
         let kept = block.len().min(overlap);

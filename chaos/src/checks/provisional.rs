@@ -101,7 +101,8 @@ pub(crate) fn resolve_calls(calls: &[Call], audit_trail: &[AuditedRequest]) -> V
     let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<OutboxResult>> = BTreeMap::new();
     let mut settled = calls.to_vec();
     for call in settled.iter_mut().filter(|call| call.accepts_provisional) {
-        let (client, object) = (call.client, call.operation.object());
+        let client = call.client;
+        let object = call.operation.object();
         let decision = call.request.and_then(|request| decisions.get(&request).copied());
         if !is_stale_outside_an_outbox(call, decision)
             && let Some(seen) = call.operation.seen_mut()

@@ -85,7 +85,8 @@ impl Replay {
     pub(crate) fn of(calls: &[Call], audit_trail: &[AuditedRequest], findings: &mut Findings) -> Self {
         let operations: BTreeMap<Id, &Operation> =
             calls.iter().filter_map(|call| Some((call.request?, &call.operation))).collect();
-        let (mut replay, mut rules) = (Self::default(), ModelCluster::new());
+        let mut replay = Self::default();
+        let mut rules = ModelCluster::new();
         for entry in audit_trail {
             let Some(operation) = operations.get(&entry.request) else { continue };
             if let Some(before) = replay.decided.get(&entry.request) {

@@ -263,7 +263,8 @@ impl Race {
         let line = Arc::new(Barrier::new(self.wanted.len()));
         let mut programs = JoinSet::new();
         for (nth, (request, operation)) in self.wanted.into_iter().enumerate() {
-            let (client, line) = (client.spread(nth), Arc::clone(&line));
+            let client = client.spread(nth);
+            let line = Arc::clone(&line);
             programs.spawn(async move {
                 line.wait().await;
                 let outcome = write(&client, &operation, &header(request, BOOKING_LIFETIME)).await;

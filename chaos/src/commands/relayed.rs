@@ -74,7 +74,8 @@ async fn measure(arguments: &RelayedArgs, workspace: &Workspace) -> anyhow::Resu
     let virtual_network = testbed.virtual_network()?;
     (0..=RELAY_NODE).try_for_each(|at| virtual_network.limit_rate(at, Some(arguments.mbit * 1_000)))?;
     let of_unit = |port| SocketAddr::from((virtual_network.address(0), port));
-    let (late, closed) = (of_unit(PROXY_PORT), of_unit(CLOSED_PORT).to_string());
+    let late = of_unit(PROXY_PORT);
+    let closed = of_unit(CLOSED_PORT).to_string();
     let mut proxy =
         DelayProxy::start(&virtual_network.command_prefix(0), late, virtual_network.endpoints(0).public, 0)?;
     proxy.delay(late_ms)?;
@@ -107,7 +108,8 @@ async fn measure(arguments: &RelayedArgs, workspace: &Workspace) -> anyhow::Resu
 
 /// Downloads the image and returns the rate in Mbit/s, including the time to connect.
 async fn download_mbit(context: &Context, image: Id) -> anyhow::Result<f64> {
-    let (client, began) = (Cluster::open(context, &ConnectOptions::default())?, Instant::now());
+    let client = Cluster::open(context, &ConnectOptions::default())?;
+    let began = Instant::now();
     let request = ReadImageRequest { image_id: image.to_wire(), ..ReadImageRequest::default() };
     let header = client.read_image(request, |_| Ok(())).await?;
     Ok(header.length as f64 * 8.0 / 1e6 / began.elapsed().as_secs_f64())

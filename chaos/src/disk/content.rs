@@ -107,7 +107,8 @@ impl FileContent {
         for UnsyncedChange { change, .. } in &self.unsynced {
             match change {
                 ContentChange::Write { at: from, bytes: new } => {
-                    let (first, last) = ((*from).max(at), (from + new.len() as u64).min(end));
+                    let first = (*from).max(at);
+                    let last = (from + new.len() as u64).min(end);
                     if first < last {
                         let of = |place: u64, origin: u64| usize::try_from(place - origin).unwrap_or(usize::MAX);
                         bytes[of(first, at)..of(last, at)].copy_from_slice(&new[of(first, *from)..of(last, *from)]);
@@ -304,7 +305,8 @@ impl BackingFile {
                 }
                 ContentChange::Length(_) => lost = true,
                 ContentChange::Write { at, bytes } => {
-                    let (mut place, end) = (*at, at + bytes.len() as u64);
+                    let mut place = *at;
+                    let end = at + bytes.len() as u64;
                     while place < end {
                         let border = if place < was { was } else { u64::MAX };
                         let next = ((place / unit + 1) * unit).min(end).min(border);

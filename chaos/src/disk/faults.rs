@@ -49,7 +49,9 @@ pub(super) struct DiskFaults {
 impl DiskFaults {
     /// Ends every fault, and returns how many calls met one. The sync latency stays, because it is not a fault.
     pub(super) fn heal(&mut self) -> u64 {
-        let (sync_ms, epoch, hits) = (self.sync_ms, self.epoch + 1, self.hits);
+        let sync_ms = self.sync_ms;
+        let epoch = self.epoch + 1;
+        let hits = self.hits;
         *self = Self { sync_ms, epoch, ..Self::default() };
         hits
     }

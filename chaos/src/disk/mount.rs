@@ -163,7 +163,8 @@ impl Filesystem for FuseDisk {
         });
         match created {
             Ok((stat, handle)) => {
-                let (handle, flags) = (FileHandle(handle), FopenFlags::FOPEN_DIRECT_IO);
+                let handle = FileHandle(handle);
+                let flags = FopenFlags::FOPEN_DIRECT_IO;
                 reply.created(&TTL, &attributes(stat), Generation(0), handle, flags);
             }
             Err(error) => reply.error(code(error)),

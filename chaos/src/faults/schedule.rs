@@ -392,7 +392,8 @@ impl FaultKind {
             }
             Self::ReadError => Fault::DiskError { whom: whom(rng), call: DiskCall::Read, nth: 1 + rng.below(60) },
             Self::DiskStall => {
-                let (whom, syncs_only) = (whom(rng), rng.percent(50));
+                let whom = whom(rng);
+                let syncs_only = rng.percent(50);
                 Fault::DiskStall { whom, syncs_only, most_ms: 500 + rng.below(4_500) }
             }
             Self::LyingSync => Fault::LyingSync(whom(rng)),
@@ -405,7 +406,8 @@ impl FaultKind {
             }
             Self::Clone => Fault::Clone(whom(rng)),
             Self::Clocks => {
-                let (first, count) = (node(rng), rng.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes));
+                let first = node(rng);
+                let count = rng.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes);
                 // An hour models daylight saving time or a wrong time zone; a day models a wrong date.
                 let size = rng.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
                 Fault::Clocks { first, count, offset_ms: if rng.percent(50) { size } else { -size } }
@@ -619,7 +621,9 @@ pub(crate) fn schedule(
             .collect();
     };
     let [gap, lasting] = spans.map(|(least, most)| [least, most].map(Duration::from_millis));
-    let (mut at, mut bag, mut planned) = (FIRST_FAULT_DELAY, Vec::new(), Vec::new());
+    let mut at = FIRST_FAULT_DELAY;
+    let mut bag = Vec::new();
+    let mut planned = Vec::new();
     loop {
         if bag.is_empty() {
             bag = kinds.to_vec();

@@ -154,7 +154,8 @@ impl<'a> Injector<'a> {
         for nth in left {
             self.end(nth).await?;
         }
-        let (mended, failed) = (Instant::now() + REPAIR_TIME_MAX, "members");
+        let mended = Instant::now() + REPAIR_TIME_MAX;
+        let failed = "members";
         while self.repair.is_under_way {
             self.check_processes(findings).await;
             if let Err(error) = self.repair_step().await {
@@ -384,7 +385,8 @@ impl<'a> Injector<'a> {
                     if is_stopped {
                         self.testbed.cluster.stop(*at).await?;
                     }
-                    let (made_ns, files) = (self.world.now_ns(), self.testbed.copy_data_dir(*at)?);
+                    let made_ns = self.world.now_ns();
+                    let files = self.testbed.copy_data_dir(*at)?;
                     self.testbed.cluster.spawn(*at)?;
                     self.repair.copies.push(DirectoryCopy { at: *at, made_ns, files });
                 }
@@ -467,7 +469,9 @@ impl<'a> Injector<'a> {
         let now_ns = self.world.now_ns();
         let Some(span) = self.spans.get_mut(&nth) else { return Ok(()) };
         span.to_ns = now_ns;
-        let (fault, nodes, from_ns) = (span.fault, span.nodes.clone(), span.from_ns);
+        let fault = span.fault;
+        let nodes = span.nodes.clone();
+        let from_ns = span.from_ns;
         match fault {
             Fault::Clone(_) => {
                 if let Some(cloned_node) = self.cloned_node.take() {

@@ -88,8 +88,9 @@ async fn run_phases(
         RetryPolicy { read_deadline: Duration::from_secs(4), attempt_timeout: Duration::from_secs(2), ..connect.retry };
     let client = testbed.cluster.connect(&connect)?;
     let world = RealWorld { began: Instant::now(), client };
-    let (recorder, clinic, shape) =
-        (Recorder::default(), Arc::new(WorkloadClinic::of(seed)), WorkloadShape::of(arguments.programs));
+    let recorder = Recorder::default();
+    let clinic = Arc::new(WorkloadClinic::of(seed));
+    let shape = WorkloadShape::of(arguments.programs);
     clinic.prepare(&world, &recorder).await?;
     ImageClient::prepare(&world, &clinic).await?;
 
@@ -148,7 +149,8 @@ async fn run_phases(
     final_checks::check_log_sizes(testbed, world.now_ns() / 1_000_000_000, &mut findings)?;
     let memory_max = testbed::MEMORY_BYTES_MAX;
     findings.require(memory_bytes <= memory_max, "memory", || format!("a node took {memory_bytes} bytes"));
-    let (without, logs) = (capabilities.unavailable_faults(), final_checks::log_tails(testbed)?);
+    let without = capabilities.unavailable_faults();
+    let logs = final_checks::log_tails(testbed)?;
     let timeline = RunTimeline { calls, spans, began_ns, healed_ns, ended_ns };
     Ok(SeedResult { timeline, findings, memory_bytes, disks, unavailable_faults: without, logs })
 }

@@ -25,7 +25,8 @@ impl Testbed {
         }
         self.flush_nat()?;
         self.cluster.join_through(RELAY_NODE);
-        let (client, until) = (self.cluster.connect(&super::short_timeout_options())?, Instant::now() + SETTLED_MAX);
+        let client = self.cluster.connect(&super::short_timeout_options())?;
+        let until = Instant::now() + SETTLED_MAX;
         let relay = client.admin_nodes().get(RELAY_NODE).context("no off-site node")?;
         let is_settled = |links: &[Link]| {
             let count = |fits: fn(&&Link) -> bool| links.iter().filter(|link| link.reachable).filter(fits).count();

@@ -57,8 +57,8 @@ impl Injector<'_> {
             if let (Some(reinit), Ok(at)) =
                 (ReinitCommand::from_status(status), self.testbed.cluster.position(status.node_id))
             {
-                let (node, since_ns) =
-                    (status.node_id, self.repair.faked_syncs.last().map_or(0, |period| period.to_ns));
+                let node = status.node_id;
+                let since_ns = self.repair.faked_syncs.last().map_or(0, |period| period.to_ns);
                 self.testbed
                     .reinit_and_rejoin(at, &reinit)
                     .await
@@ -102,7 +102,8 @@ impl Injector<'_> {
         let leader = self.resolve_target(FaultTarget::Leader).await;
         let nodes = self.testbed.cluster.nodes();
         let Some(target) = (0..nodes.len()).find(|at| *at != leader) else { return Ok(()) };
-        let (to_node_id, pid) = (nodes[target].id(), nodes[target].pid());
+        let to_node_id = nodes[target].id();
+        let pid = nodes[target].pid();
         let client = self.testbed.cluster.connect(&short_timeout_options())?;
         if !self.set_policy(Change::PauseUntilMs(self.world.unix_ms() + PAUSE_MS)).await? {
             return Ok(());
@@ -125,7 +126,8 @@ impl Injector<'_> {
 
     /// Sends the change to each node in turn until one accepts it. Returns `false` on a timeout.
     async fn set_policy(&self, change: Change) -> anyhow::Result<bool> {
-        let (client, began) = (self.testbed.cluster.connect(&short_timeout_options())?, Instant::now());
+        let client = self.testbed.cluster.connect(&short_timeout_options())?;
+        let began = Instant::now();
         while began.elapsed() < COMMAND_MAX {
             for node in client.admin_nodes() {
                 let request = admin::SetLeadPolicyRequest { change: Some(change), reason: "caos".to_owned() };
@@ -170,7 +172,8 @@ impl Testbed {
     async fn reinit_and_rejoin(&mut self, at: usize, reinit: &ReinitCommand) -> anyhow::Result<()> {
         self.cluster.write_node_list()?;
         let operator = CliRunner::of(&self.cluster, &find_program(None, "plantao", "building the whole workspace")?);
-        let (words, began) = ([&reinit.words[..], &["--output", "json"].map(str::to_owned)].concat(), Instant::now());
+        let words = [&reinit.words[..], &["--output", "json"].map(str::to_owned)].concat();
+        let began = Instant::now();
         let output = loop {
             match operator.run_ok(&words).await {
                 Ok(output) => break output.stdout,

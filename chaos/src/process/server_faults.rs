@@ -75,13 +75,15 @@ impl Testbed {
 
     /// Starts a clone of a node on the spare server, while the original keeps running.
     pub(super) fn start_clone(&self, at: usize) -> anyhow::Result<ClonedNode> {
-        let (node, spare) = (&self.cluster.nodes()[at], self.cluster.nodes().len());
+        let node = &self.cluster.nodes()[at];
+        let spare = self.cluster.nodes().len();
         let directory = self.cluster.directory().join("twin");
         self.snapshot(at, node.directory(), &directory)?;
         let virtual_network = self.virtual_network()?;
         let config = directory.join("config.toml");
         let listens = |at: usize| format!("\"{}:", virtual_network.address(at));
-        let (ours, theirs) = (node.directory().display().to_string(), directory.display().to_string());
+        let ours = node.directory().display().to_string();
+        let theirs = directory.display().to_string();
         let text = fs::read_to_string(node.config())?.replace(&ours, &theirs).replace(&listens(at), &listens(spare));
         fs::write(&config, text)?;
         let log = fs::File::create(directory.join("twin.log"))?;

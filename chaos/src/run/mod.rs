@@ -142,7 +142,9 @@ impl SeedVerdict {
 /// The command that runs one seed again.
 pub(crate) fn repeat_command(arguments: &RunArgs, seed: u64) -> String {
     let faults = arguments.faults_option() + if arguments.layout == NetworkLayout::Nat { " --layout nat" } else { "" };
-    let (profile, duration, programs) = (arguments.profile.name(), arguments.duration, arguments.programs);
+    let profile = arguments.profile.name();
+    let duration = arguments.duration;
+    let programs = arguments.programs;
     format!(
         "chaos run --world process --seed {seed} --profile {profile} --duration {duration} --programs {programs}{faults}"
     )

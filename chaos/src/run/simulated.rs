@@ -62,7 +62,8 @@ pub(crate) async fn run_simulated_seeds(arguments: &RunArgs) -> anyhow::Result<E
         waiting.iter().take(usize::try_from(arguments.simulated.twice)?).map(|(seed, _)| (*seed, None)).collect();
     waiting.extend(again.iter().cloned());
     waiting.reverse();
-    let (all, mut seconds) = (waiting.len(), 0);
+    let all = waiting.len();
+    let mut seconds = 0;
     let (mut under_way, mut reports): (JoinSet<anyhow::Result<SeedReport>>, Vec<SeedReport>) =
         (JoinSet::new(), Vec::new());
     let mut harness_failures = 0;
@@ -129,7 +130,8 @@ pub(crate) fn node_count(all: &[u64], seed: u64) -> u64 {
 }
 
 fn sim_arguments(arguments: &RunArgs, seed: u64, out: Option<&Path>) -> Vec<OsString> {
-    let (nodes, profile) = (node_count(&arguments.simulated.nodes, seed).to_string(), arguments.profile.name());
+    let nodes = node_count(&arguments.simulated.nodes, seed).to_string();
+    let profile = arguments.profile.name();
     let [seed, seconds, pace] = [seed, arguments.duration, arguments.simulated.pace.into()].map(|it| it.to_string());
     let sim_arguments =
         ["--seed", &seed, "--nodes", &nodes, "--profile", profile, "--seconds", &seconds, "--pace", &pace];
@@ -200,7 +202,8 @@ impl SeedReport {
             |after| format!("caught up after {:.1} s", Duration::from_millis(after).as_secs_f64()),
         );
         if arguments.profile == FaultProfile::Members {
-            let (Self { seed, verdict, .. }, images) = (self, &it["findings"]["images_kept"]);
+            let Self { seed, verdict, .. } = self;
+            let images = &it["findings"]["images_kept"];
             print_line(&format!(
                 "{nth} of {all}: seed {seed}: {verdict}; {} s, {images} images; steps: {faults}",
                 it["simulated_seconds"]
@@ -238,8 +241,9 @@ impl SeedReport {
 }
 
 fn again(arguments: &RunArgs, seed: u64) -> String {
-    let (profile, duration, nodes) =
-        (arguments.profile.name(), arguments.duration, node_count(&arguments.simulated.nodes, seed));
+    let profile = arguments.profile.name();
+    let duration = arguments.duration;
+    let nodes = node_count(&arguments.simulated.nodes, seed);
     let faults = arguments.faults_option();
     let pace = match arguments.simulated.pace {
         1 => String::new(),

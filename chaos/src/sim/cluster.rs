@@ -381,7 +381,8 @@ impl SimCluster {
         };
         for kind in [Kind::Integration, Kind::Operator, Kind::Auditor, Kind::Web] {
             let file: Slug = kind.as_str().parse()?;
-            let (unit, name) = (Scope::Cluster, file.clone());
+            let unit = Scope::Cluster;
+            let name = file.clone();
             cluster.issue(Identity::Unit { cluster: cluster.name.clone(), unit, kind, name }, "identities", &file)?;
         }
         for id in ids {
@@ -446,7 +447,8 @@ impl SimCluster {
         let directory = self.directory(id);
         let at = |file: &str| directory.join(file).display().to_string();
         let any = Ipv4Addr::UNSPECIFIED;
-        let (clinic, site) = (WorkloadClinic::of(self.options.seed), self.site(id));
+        let clinic = WorkloadClinic::of(self.options.seed);
+        let site = self.site(id);
         let silence_ms = if self.options.founders < self.options.nodes { SILENCE_MAX.as_millis() } else { 0 };
         let text = format!(
             "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"{site}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\

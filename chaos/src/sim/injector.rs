@@ -193,7 +193,8 @@ impl Injector {
     fn is_recovered(&self) -> bool {
         let running = self.cluster.running.borrow();
         let applied: Vec<u64> = running.values().map(super::cluster::RunningNode::applied_index).collect();
-        let (least, most) = (applied.iter().min(), applied.iter().max());
+        let least = applied.iter().min();
+        let most = applied.iter().max();
         let is_close = least.zip(most).is_some_and(|(least, most)| most - least <= BEHIND_MAX);
         let is_all = applied.len() == self.cluster.servers.len();
         let is_quiet =
@@ -236,12 +237,14 @@ impl Injector {
             FaultTarget::Node(at) => at,
             FaultTarget::Leader => self.cluster.leader().and_then(|id| usize::try_from(id - 1).ok()).unwrap_or(0),
         });
-        let (node, nodes) = (node_at(found.unwrap_or(0)), fault.nodes(found, count));
+        let node = node_at(found.unwrap_or(0));
+        let nodes = fault.nodes(found, count);
         let left_out = self.inject(sim, fault, node, &nodes);
         let now_ns = nanos(sim.elapsed());
         self.spans.push(FaultSpan { from_ns: now_ns, to_ns: now_ns, fault, nodes, left_out });
         if left_out.is_none() {
-            let (nth, ends) = (self.spans.len() - 1, Duration::from_millis(planned.to_ms) + self.schedule_delay);
+            let nth = self.spans.len() - 1;
+            let ends = Duration::from_millis(planned.to_ms) + self.schedule_delay;
             self.active.push(ActiveFault { nth, fault, ends, node, next_flip: now, is_link_up: true });
         }
         left_out.is_none()

@@ -66,7 +66,8 @@ impl Sender {
     }
 
     pub(super) fn record_sent(&self, bytes: usize) {
-        let (mut state, bytes) = (self.link.state(), (bytes + bytes.div_ceil(SEGMENT_BYTES) * HEADER_BYTES) as u64);
+        let mut state = self.link.state();
+        let bytes = (bytes + bytes.div_ceil(SEGMENT_BYTES) * HEADER_BYTES) as u64;
         state.sent_bytes += bytes;
         if let Some(rate) = state.bits_per_second {
             state.free_at = state.free_at.max(now()) + Duration::from_micros(bytes * 8_000_000 / rate);

@@ -198,7 +198,8 @@ impl ExternalLog for SimulatedLog {
         if range.is_empty() {
             return Ok(Vec::new());
         }
-        let (mut bytes, mut found) = (0, Vec::new());
+        let mut bytes = 0;
+        let mut found = Vec::new();
         for entry in self.disk.lock().visible.entries.range(range).map(|(_, entry)| entry) {
             bytes += entry.payload.len();
             if bytes > bytes_max.unwrap_or(usize::MAX) && !found.is_empty() {

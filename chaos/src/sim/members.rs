@@ -69,7 +69,8 @@ struct Scenario {
 /// Runs a seed, and returns its report.
 pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
     let mut sim = simulation(options, TICK);
-    let (cluster, tasks) = (SimCluster::start(&mut sim, options)?, OperatorTasks::default());
+    let cluster = SimCluster::start(&mut sim, options)?;
+    let tasks = OperatorTasks::default();
     let waiting = Rc::clone(&tasks);
     sim.client("desk", async move {
         loop {
@@ -106,7 +107,8 @@ pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
 impl Scenario {
     fn run(&mut self) -> anyhow::Result<()> {
         self.settle()?;
-        let (world, clinic) = (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic));
+        let world = SimulatedWorld(self.cluster.clone());
+        let clinic = Arc::clone(&self.clinic);
         self.run_as_operator(async move {
             clinic.prepare(&world, &Recorder::default()).await?;
             ImageClient::prepare(&world, &clinic).await
@@ -130,7 +132,8 @@ impl Scenario {
     /// Makes one random membership change or outage, and returns its name once the membership has settled.
     fn step(&mut self) -> anyhow::Result<&'static str> {
         let members = Vec::from_iter(self.members.iter().copied());
-        let (node, voters) = (*self.rng.one_of(&members).context("no member")?, self.voters());
+        let node = *self.rng.one_of(&members).context("no member")?;
+        let voters = self.voters();
         let name = match self.rng.below(8) {
             0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
                 let voter = *self.rng.one_of(&voters).context("no voter")?;
@@ -252,8 +255,9 @@ impl Scenario {
     }
 
     fn store_images(&mut self, number: u64) -> anyhow::Result<()> {
-        let (world, clinic, image_ledger) =
-            (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic), self.image_ledger.clone());
+        let world = SimulatedWorld(self.cluster.clone());
+        let clinic = Arc::clone(&self.clinic);
+        let image_ledger = self.image_ledger.clone();
         // Avoid multiples of three, which make an image client leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
         self.run_as_operator(async move {
@@ -292,11 +296,13 @@ impl Scenario {
     }
 
     fn check_readable(&mut self) -> anyhow::Result<()> {
-        let (cluster, mut stored) = (self.cluster.clone(), self.image_ledger.stored());
+        let cluster = self.cluster.clone();
+        let mut stored = self.image_ledger.stored();
         stored.retain(|_, stored| stored.acknowledged_ns.is_some());
         self.findings.images_kept = stored.len() as u64;
         let unread = self.run_as_operator(async move {
-            let (programs, mut unread) = (cluster.client(Kind::Integration, 0)?, Vec::new());
+            let programs = cluster.client(Kind::Integration, 0)?;
+            let mut unread = Vec::new();
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
                 let result = look(&programs, image, &bytes, 0..bytes.len()).await;
@@ -312,7 +318,8 @@ impl Scenario {
     fn check_votes(&mut self) -> anyhow::Result<()> {
         self.advance(RETRY_PAUSE * 6)?;
         self.settle()?;
-        let (voters, site) = (self.voters(), |id: &u64| self.cluster.site(*id));
+        let voters = self.voters();
+        let site = |id: &u64| self.cluster.site(*id);
         let votes = |of: &u64| voters.iter().filter(|voter| site(voter) == site(of)).count();
         let most = voters.iter().map(votes).max().unwrap_or(0);
         let better = self.members.iter().find(|id| !voters.contains(id) && votes(id) + 1 < most);
@@ -341,8 +348,8 @@ impl Scenario {
     fn settle(&mut self) -> anyhow::Result<()> {
         let is_settled = |scenario: &Self| {
             let Ok(leader) = scenario.leader() else { return false };
-            let (status, mut standings) =
-                (leader.status_now(), layout::effective_roles(leader.view()).unwrap_or_default());
+            let status = leader.status_now();
+            let mut standings = layout::effective_roles(leader.view()).unwrap_or_default();
             standings.retain(|_, role| *role != DesiredRole::Removed);
             let is_so = |(id, role): (&plantao_node_rules::NodeId, &DesiredRole)| {
                 let is_voter = status.member(id.0).map(|member| member.voter);

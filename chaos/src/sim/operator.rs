@@ -174,7 +174,8 @@ impl SimCluster {
     /// Follows the command that a rolled-back node printed, then runs `join`. The node keeps its name, gets a new id, and
     /// replaces its former membership.
     pub(super) async fn rejoin(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
-        let (node_id, operator) = (self.servers[&id].node_id(), self.client(Kind::Operator, id)?);
+        let node_id = self.servers[&id].node_id();
+        let operator = self.client(Kind::Operator, id)?;
         let reason = self.rolled_back.borrow().get(&id).context("a directory is gone")?.reason.clone();
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.

@@ -301,10 +301,15 @@ impl SimRun {
         ended: Rc<Cell<u32>>,
     ) {
         let world = SimulatedWorld(self.cluster.clone());
-        let (ready, stop, operator_queue, recorder) =
-            (Rc::clone(&self.ready), Arc::clone(&self.stop), self.operator_queue.clone(), self.recorder.clone());
-        let (end, settled, image_ledger) = (Rc::clone(&self.end), Rc::clone(&self.settled), self.image_ledger.clone());
-        let (keys, is_healed) = (self.keys.clone(), Rc::clone(&self.is_healed));
+        let ready = Rc::clone(&self.ready);
+        let stop = Arc::clone(&self.stop);
+        let operator_queue = self.operator_queue.clone();
+        let recorder = self.recorder.clone();
+        let end = Rc::clone(&self.end);
+        let settled = Rc::clone(&self.settled);
+        let image_ledger = self.image_ledger.clone();
+        let keys = self.keys.clone();
+        let is_healed = Rc::clone(&self.is_healed);
         let WorkloadShape { day, write_lifetime, .. } = *shape;
         // The clerks count as one client.
         let client_hosts = shape.programs + photographers(&self.cluster.options) + 1;
@@ -334,7 +339,8 @@ impl SimRun {
                 tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
             }
             let (auditor, programs) = (world.0.client(Kind::Auditor, 0)?, world.0.client(Kind::Integration, 0)?);
-            let (breaks, mut found) = (world.0.breaks.borrow().clone(), Findings::default());
+            let breaks = world.0.breaks.borrow().clone();
+            let mut found = Findings::default();
             let outboxes = OutboxCheck { operator: &operator, client: &programs, breaks: &breaks };
             let closed =
                 Box::pin(outboxes.collect_results(&recorder, &image_ledger, || world.now_ns(), &mut found)).await;
@@ -373,7 +379,8 @@ impl SimRun {
 
     /// Registers the client that watches all changes until `is_over` is set.
     fn spawn_watcher(&mut self, watcher: WatchedChanges, is_over: Rc<Cell<bool>>) {
-        let (world, ready) = (SimulatedWorld(self.cluster.clone()), Rc::clone(&self.ready));
+        let world = SimulatedWorld(self.cluster.clone());
+        let ready = Rc::clone(&self.ready);
         self.sim.client("screen", async move {
             wait_for_flag(&ready).await;
             let cluster = world.0.client(Kind::Integration, 1)?;
@@ -388,9 +395,13 @@ impl SimRun {
     fn spawn_workload_clients(&mut self, shape: &WorkloadShape, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let seed = self.cluster.options.seed;
         for number in 1..=shape.programs {
-            let (world, shape, clinic, recorder) =
-                (SimulatedWorld(self.cluster.clone()), shape.clone(), Arc::clone(clinic), self.recorder.clone());
-            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(ended));
+            let world = SimulatedWorld(self.cluster.clone());
+            let shape = shape.clone();
+            let clinic = Arc::clone(clinic);
+            let recorder = self.recorder.clone();
+            let ready = Rc::clone(&self.ready);
+            let stop = Arc::clone(&self.stop);
+            let ended = Rc::clone(ended);
             self.sim.client(format!("p{number}"), async move {
                 wait_for_flag(&ready).await;
                 Box::pin(WorkloadClient::new(&world, number, seed, &shape, &clinic, &recorder).run(stop)).await;
@@ -403,9 +414,12 @@ impl SimRun {
     fn spawn_image_clients(&mut self, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let SimOptions { seed, pace, .. } = self.cluster.options;
         for number in 1..=photographers(&self.cluster.options) {
-            let (world, clinic, image_ledger) =
-                (SimulatedWorld(self.cluster.clone()), Arc::clone(clinic), self.image_ledger.clone());
-            let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(ended));
+            let world = SimulatedWorld(self.cluster.clone());
+            let clinic = Arc::clone(clinic);
+            let image_ledger = self.image_ledger.clone();
+            let ready = Rc::clone(&self.ready);
+            let stop = Arc::clone(&self.stop);
+            let ended = Rc::clone(ended);
             self.sim.client(format!("f{number}"), async move {
                 wait_for_flag(&ready).await;
                 let mut photographer = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
@@ -422,8 +436,9 @@ impl SimRun {
     /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
     fn spawn_clerks(&mut self, shape: WorkloadShape, clinic: Arc<WorkloadClinic>, ended: Rc<Cell<u32>>) {
         let SimOptions { seed, pace, .. } = self.cluster.options;
-        let (world, recorder, image_ledger) =
-            (SimulatedWorld(self.cluster.clone()), self.recorder.clone(), self.image_ledger.clone());
+        let world = SimulatedWorld(self.cluster.clone());
+        let recorder = self.recorder.clone();
+        let image_ledger = self.image_ledger.clone();
         let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));
         self.sim.client("clerks", async move {
             wait_for_flag(&ready).await;
@@ -483,7 +498,8 @@ impl SimRun {
         }
         faults.heal(&mut self.sim);
         self.is_healed.set(true);
-        let (healed, committed) = (self.sim.elapsed(), self.invariants.committed_index());
+        let healed = self.sim.elapsed();
+        let committed = self.invariants.committed_index();
         while self.sim.elapsed() < healed + plan.healing || !faults.is_done() {
             faults.repair(&mut self.sim);
             self.step()?;
@@ -509,7 +525,8 @@ impl SimRun {
             format!("{confirmed} writes were confirmed in the second half of {:?} without faults", plan.healing)
         });
         self.stop.store(true, Ordering::Relaxed);
-        let (stopped, ending_max) = (self.sim.elapsed(), SHUTDOWN_TIME_MAX * plan.options.pace);
+        let stopped = self.sim.elapsed();
+        let ending_max = SHUTDOWN_TIME_MAX * plan.options.pace;
         while !self.step()? {
             if self.sim.elapsed() > stopped + ending_max {
                 self.findings.add("liveness", format!("a program has no answer {ending_max:?} after the last fault"));
@@ -529,7 +546,8 @@ impl SimRun {
 
     /// Checks that every node finds and replaces its corrupt chunks in time.
     fn check_chunks_repaired(&mut self) -> anyhow::Result<()> {
-        let (since, scrubbed_max) = (self.sim.elapsed(), SCRUBBED_MAX * self.cluster.options.pace);
+        let since = self.sim.elapsed();
+        let scrubbed_max = SCRUBBED_MAX * self.cluster.options.pace;
         loop {
             let mut bad = Vec::new();
             for id in self.cluster.servers.keys() {

@@ -46,10 +46,12 @@ impl SimServer {
 impl SimCluster {
     /// Copies a node's data directory and simulated disks.
     pub(crate) fn copy(&self, sim: &Sim<'static>, id: u64) -> io::Result<ServerSnapshot> {
-        let (data, files) = (self.data_dir(id), self.options.directory.join(format!("copy-{id}")));
+        let data = self.data_dir(id);
+        let files = self.options.directory.join(format!("copy-{id}"));
         directories::copy(&data, &files)?;
         let server = &self.servers[&id];
-        let (log, engines) = (server.log.durable_contents(), server.engine.synced_rows(&data));
+        let log = server.log.durable_contents();
+        let engines = server.engine.synced_rows(&data);
         Ok(ServerSnapshot { log, engines, files, made_ns: nanos(sim.elapsed()) })
     }
 
@@ -94,7 +96,8 @@ impl SimCluster {
 
     /// Moves a stopped node's directory aside, so that the node rejoins at its next start. Returns the old outbox's new path.
     pub(crate) fn set_aside(&self, sim: &Sim<'static>, id: u64) -> io::Result<PathBuf> {
-        let (data, server) = (self.data_dir(id), &self.servers[&id]);
+        let data = self.data_dir(id);
+        let server = &self.servers[&id];
         let number = server.node_id();
         // The records of reads that the node has made since its rollback are lost too.
         if let Some(period) = self.faked_syncs.borrow_mut().iter_mut().rfind(|period| period.node == number) {

@@ -42,7 +42,8 @@ pub(super) struct Figures {
 
 pub(super) fn run(options: &SimOptions, line_kbit: u64) -> anyhow::Result<Figures> {
     let mut sim = simulation(options, TICK);
-    let (cluster, figures) = (SimCluster::start(&mut sim, options)?, Rc::new(RefCell::new(None)));
+    let cluster = SimCluster::start(&mut sim, options)?;
+    let figures = Rc::new(RefCell::new(None));
     let measured = Rc::clone(&figures);
     sim.client("desk", async move {
         measured.replace(Some(Box::pin(measure(&cluster, line_kbit)).await));
@@ -72,13 +73,16 @@ async fn measure(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<Figures
     sleep(MEASURED_TIME).await;
     let idle = link.sent_bytes() - before;
 
-    let (began, mut turns, mut times) = (Instant::now(), interval(WRITE_EVERY), Vec::new());
+    let began = Instant::now();
+    let mut turns = interval(WRITE_EVERY);
+    let mut times = Vec::new();
     while began.elapsed() < MEASURED_TIME {
         let sent = turns.tick().await;
         booking_client.add_record(DOCUMENT_BYTES).await?;
         times.push(millis(sent.elapsed()));
     }
-    let (busy, time) = (link.sent_bytes() - before - idle, began.elapsed());
+    let busy = link.sent_bytes() - before - idle;
+    let time = began.elapsed();
     let of_writes = busy.saturating_sub(idle * millis(time) / millis(MEASURED_TIME));
     let (write_median_ms, write_worst_ms) = median_and_worst(times.iter().copied());
     Ok(Figures {

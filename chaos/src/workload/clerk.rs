@@ -108,7 +108,8 @@ impl<W: World> Clerk<W> {
         let units = self.program.clinic.units();
         let in_turn = usize::try_from(self.program.day + u64::from(self.program.number)).unwrap_or(0) % units.len();
         let nth = if self.waiting > 0 { self.home } else { in_turn };
-        let (unit, (patient, note)) = (units[nth], self.program.clinic.new_patient(self.program.day, nth));
+        let unit = units[nth];
+        let (patient, note) = self.program.clinic.new_patient(self.program.day, nth);
         if !self.registered.contains(&patient) {
             return Operation::RegisterPatient { patient, unit };
         }
@@ -156,7 +157,8 @@ impl<W: World> Clerk<W> {
     fn book(&mut self) -> Operation {
         let unit = self.unit();
         let WorkloadClient { clinic, rng, day, .. } = &mut self.program;
-        let (patient, slot) = (clinic.patient(rng), clinic.slot_in(unit, *day, rng));
+        let patient = clinic.patient(rng);
+        let slot = clinic.slot_in(unit, *day, rng);
         Operation::Book { appointment: rng.id(), patient, slot }
     }
 

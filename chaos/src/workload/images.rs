@@ -216,7 +216,8 @@ fn as_document(image: &NewImage, content: u64) -> Option<NewDocument> {
 /// Reads the range `part` of an image, and compares it with the same range of the uploaded bytes.
 pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Range<usize>) -> ReadResult {
     let mut bytes = Vec::with_capacity(part.len());
-    let (offset, length) = (part.start as u64, part.len() as u64);
+    let offset = part.start as u64;
+    let length = part.len() as u64;
     let request = v1::ReadImageRequest { image_id: image.to_wire(), offset, length, ..Default::default() };
     let read = cluster.read_image(request, |piece| {
         bytes.extend_from_slice(&piece);
@@ -403,7 +404,9 @@ impl<W: World> ImageClient<W> {
         let [least, most] = if is_interrupted { INTERRUPTION } else { REUPLOAD_DELAY };
         let after = self.rng.between(least, most) * self.pace;
         let due_ns = self.world.now_ns().saturating_add(nanos(after));
-        let (upload, patient, consent) = (new.upload_id, patient_id, consent_id);
+        let upload = new.upload_id;
+        let patient = patient_id;
+        let consent = consent_id;
         let interrupted = is_interrupted.then_some((image_id, unit_id));
         self.unfinished.push(UnfinishedUpload { due_ns, upload, content: number, patient, consent, interrupted });
     }
@@ -412,7 +415,8 @@ impl<W: World> ImageClient<W> {
     pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
         let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
         let new = new_image(self.rng.id(), unit, self.clinic.consent(&mut self.rng));
-        let (image, started_ns) = (new.image_id, self.world.now_ns());
+        let image = new.image_id;
+        let started_ns = self.world.now_ns();
         self.image_ledger
             .with(|state| state.stored.insert(image, StoredImage { content: number, acknowledged_ns: None }));
         let putting = self.put(&new, number, generate_content(self.seed, number), CLERKS_PATIENCE);

@@ -89,7 +89,9 @@ impl WorkloadShape {
 
     /// Spreads the same work over `pace` times the time. The calls per object and the timeouts of single calls stay the same.
     pub(crate) fn slower(self, pace: u32) -> Self {
-        let (pause, day, epoch) = (self.pause.map(|pause| pause * pace), self.day * pace, self.epoch * pace);
+        let pause = self.pause.map(|pause| pause * pace);
+        let day = self.day * pace;
+        let epoch = self.epoch * pace;
         Self { pause, day, epoch, ..self }
     }
 }

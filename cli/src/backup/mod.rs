@@ -102,7 +102,8 @@ impl NodeArchives {
         let nodes = Session::admin_nodes(&session.admin()?.0);
         let answers =
             futures_util::future::join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
-        let (mut archives, mut first_error) = (Self { nodes: Vec::new(), silent_addresses: Vec::new() }, None);
+        let mut archives = Self { nodes: Vec::new(), silent_addresses: Vec::new() };
+        let mut first_error = None;
         for (node, answer) in nodes.into_iter().zip(answers) {
             match answer {
                 Ok(mut archive) => {

@@ -85,7 +85,8 @@ impl OutboxBackup {
 
 /// Copies a node's outbox, and returns whether every file arrived. Parts come before their request, as in the outbox itself.
 async fn copy(place: &ArchiveLocation, node: &AdminNode) -> Result<bool, Failure> {
-    let (mut name, mut is_whole) = (String::new(), true);
+    let mut name = String::new();
+    let mut is_whole = true;
     for _ in 0..REQUESTS_MAX {
         let Ok(next) = node.export_outbox(ExportOutboxRequest { name }).await else { break };
         if next.name.is_empty() {

@@ -23,7 +23,8 @@ pub(crate) struct PruneArgs {
 }
 
 pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Failure> {
-    let (place, lang) = (ArchiveLocation::open(&args.place)?, session.out.lang);
+    let place = ArchiveLocation::open(&args.place)?;
+    let lang = session.out.lang;
     let forgetting = ChunkPruning::plan(place.clone(), time::now_ms()).await?;
     let fates = forgetting.totals();
     let is_removed = !args.dry_run && fates.dead.chunks > 0;

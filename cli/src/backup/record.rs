@@ -91,7 +91,8 @@ pub(super) fn damage_failure() -> Failure {
 
 /// Records that the backup to a known copy failed, because nobody sees the exit code of a scheduled run.
 pub(super) async fn record_failure(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Failure, session: &Session) {
-    let (event, failure_code) = (v1::CopyEvent::Failed.into(), failure.code());
+    let event = v1::CopyEvent::Failed.into();
+    let failure_code = failure.code();
     let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event, failure_code, ..Default::default() };
     for node in nodes {
         if node.note_copy_event(request.clone()).await.is_ok() {

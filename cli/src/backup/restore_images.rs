@@ -102,7 +102,10 @@ async fn check_location(place: &ArchiveLocation, first_key: &str) -> Result<(), 
 
 /// Returns the distinct missing chunks, the most urgent first, and how many of them belong to booked patients.
 async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
-    let (mut chunks, mut booked, mut seen, mut page_token) = (Vec::new(), 0, HashSet::new(), Default::default());
+    let mut chunks = Vec::new();
+    let mut booked = 0;
+    let mut seen = HashSet::new();
+    let mut page_token = Default::default();
     loop {
         let page = node.list_missing_chunks(ListMissingChunksRequest { page_token }).await?;
         chunks.extend(page.chunks.into_iter().filter(|chunk| seen.insert(chunk.id.clone())));

@@ -49,7 +49,8 @@ pub(super) async fn copy_from_any_node(
 ) -> Result<BackupResult, Failure> {
     let last = copy.newest().map(|catalog| catalog.head.grant.node);
     nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
-    let (mut run, mut first_error) = (CopyRun { copy, others, progress_display, session }, None);
+    let mut run = CopyRun { copy, others, progress_display, session };
+    let mut first_error = None;
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.copy_with_retries(node, archive).await {
             Ok(Some((catalog, progress))) => {
@@ -167,7 +168,8 @@ impl CopyRun<'_> {
         let on_progress = |progress: BackupProgress| progress_display.show(Step::Copying, progress.held_bytes, total);
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // The chunks are listed after the head was written, so they include every image that the head's rows refer to.
-        let (mut request, mut of_backups) = (v1::ListImageChunksRequest::default(), Vec::new());
+        let mut request = v1::ListImageChunksRequest::default();
+        let mut of_backups = Vec::new();
         let mut named = BTreeSet::new();
         loop {
             let page = node.list_image_chunks(request).await?;

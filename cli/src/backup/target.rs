@@ -69,7 +69,8 @@ pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Resu
 
 /// Whether the disk of `copy` should be mounted at or above `target`, and is not.
 fn is_disk_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool {
-    let (path, is_folder) = (Path::new(&target.place), target.kind() == CopyKind::Folder);
+    let path = Path::new(&target.place);
+    let is_folder = target.kind() == CopyKind::Folder;
     match copy.kind() {
         CopyKind::Disk | CopyKind::Share => {
             let point = Path::new(&copy.mount_point);
@@ -138,7 +139,8 @@ impl RememberedDisks {
         let text = file.as_ref().and_then(|file| fs::read_to_string(file).ok()).unwrap_or_default();
         let disk = |line: &str| {
             let (id, mount_point) = line.split_once(' ')?;
-            let (id, mount_point) = (id.parse::<Id>().ok()?.to_wire(), mount_point.to_owned());
+            let id = id.parse::<Id>().ok()?.to_wire();
+            let mount_point = mount_point.to_owned();
             Some(ArchiveCopy { id, mount_point, kind: CopyKind::Disk.into(), ..ArchiveCopy::default() })
         };
         Self { file, disks: text.lines().filter_map(disk).take(REMEMBERED_MAX).collect() }

@@ -48,7 +48,8 @@ impl RestorableTimeline {
     /// Says when a restore began the timeline. A rehearsal makes an old disk look newest, and only a person knows if it was one.
     pub(super) fn origin_line(&self, reader: &Formatter<'_>) -> Option<String> {
         let (began_ms, before_ms) = self.origin?;
-        let (began, before) = (reader.time(began_ms), before_ms.map(|ms| reader.time(ms)));
+        let began = reader.time(began_ms);
+        let before = before_ms.map(|ms| reader.time(ms));
         Some(say!(reader.lang, "backup-restored-line", began, before = before.as_deref()))
     }
 
@@ -80,7 +81,8 @@ pub(super) fn timeline_summaries<'a>(
     reader: &Formatter<'_>,
 ) -> Vec<String> {
     let line = |one: &Timeline| {
-        let (began, last_change) = (one.began_ms().map(|ms| reader.time(ms)), reader.time(one.last_change_ms()));
+        let began = one.began_ms().map(|ms| reader.time(ms));
+        let last_change = reader.time(one.last_change_ms());
         say!(reader.lang, "backup-timeline", id = one.id, began, last_change)
     };
     let lines: Vec<String> = timelines.into_iter().map(line).collect();

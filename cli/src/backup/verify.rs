@@ -228,7 +228,8 @@ impl CopyCheck<'_> {
 
     fn footer(&self, holding: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {
         let (Verification { files, damaged, timelines, .. }, lang) = (self.found, reader.lang);
-        let (quoted, chunks) = (shell_word(&self.place), self.missing_chunks());
+        let quoted = shell_word(&self.place);
+        let chunks = self.missing_chunks();
         let place = &*quoted;
         let mut lines = match holding {
             Some(holding) => holding.lines(reader),

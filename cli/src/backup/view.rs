@@ -111,8 +111,9 @@ impl Formatter<'_> {
     }
 
     fn remarks(&self, of: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
-        let (node, bytes, ms) =
-            (of.node_name.as_str(), of.image_backlog_bytes, Some(of.image_backlog_ms).filter(|ms| *ms > 0));
+        let node = of.node_name.as_str();
+        let bytes = of.image_backlog_bytes;
+        let ms = Some(of.image_backlog_ms).filter(|ms| *ms > 0);
         let gaps = of.periods.windows(2).filter_map(|pair| {
             let (from_ms, to_ms) = (pair[0].to_ms, pair[1].from_ms);
             let (from, to) = (&self.time(from_ms), &self.time(to_ms));
@@ -171,7 +172,8 @@ impl Formatter<'_> {
 
     /// Adapts the report's footer to the kind of location: only a disk can be unplugged, and a folder must not look like a disk.
     pub(super) fn adapt_footer_to_location(&self, report: &mut Report, place: &ArchiveCopy) {
-        let (eject, footer) = (say!(self.lang, "backup-safe-to-unplug"), &mut report.table.footer);
+        let eject = say!(self.lang, "backup-safe-to-unplug");
+        let footer = &mut report.table.footer;
         if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
             *line = say!(self.lang, "backup-all-written");
         }
@@ -373,7 +375,8 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn backup_report(lang: Lang) -> Report {
-        let (zone, timelines) = (zone(), Timelines::from_catalogs([catalog()]));
+        let zone = zone();
+        let timelines = Timelines::from_catalogs([catalog()]);
         let reader = Formatter { lang, zone: &zone };
         let progress = BackupProgress { written_files: 312, written_bytes: 96_000_000, ..BackupProgress::default() };
         let mut report = reader.backup_report(&disk(0), progress, &GetArchiveResponse::default());
@@ -386,7 +389,8 @@ pub(crate) mod samples {
     }
 
     fn catalog() -> Catalog {
-        let (signer, cluster_id) = (Signer::from_seed(&[1; 32]), plantao_client::Id::from_bytes([1; 16]));
+        let signer = Signer::from_seed(&[1; 32]);
+        let cluster_id = plantao_client::Id::from_bytes([1; 16]);
         let key = signer.public();
         let grant = ArchiveGrant {
             cluster: "estetica-sul".into(),

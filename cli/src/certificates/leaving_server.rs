@@ -76,7 +76,8 @@ impl ServerCertificates {
         let status = leader.get_status().await?;
         let outboxes = futures_util::future::join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
         for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
-            let (lang, own) = (session.out.lang, outboxes.iter().flatten().find(|one| one.node_id == *node_id));
+            let lang = session.out.lang;
+            let own = outboxes.iter().flatten().find(|one| one.node_id == *node_id);
             keys.running.extend(own.map(|one| one.node_id));
             keys.warnings.extend(
                 own.filter(|one| one.requests + one.files + one.held_files > 0)
@@ -126,7 +127,8 @@ impl ServerCertificates {
         successor: &NodeStanding,
         ca: &CertificateAuthority,
     ) -> Result<(), Failure> {
-        let (issued, shared) = (ca.list()?, server_identities(ca.cluster(), successor));
+        let issued = ca.list()?;
+        let shared = server_identities(ca.cluster(), successor);
         let own = issued.iter().filter(|record| shared.first() == Some(&record.identity));
         let joined_at = own.map(|record| record.not_before).min().unwrap_or(i64::MIN);
         let is_earlier = |serial: &str| issued.iter().any(|it| it.serial == serial && it.not_before < joined_at);
@@ -178,7 +180,9 @@ impl ServerCertificates {
 
     /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
     async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
-        let (cluster, until, mut closed) = (session.admin()?.0, Instant::now() + CLOSING_TIME_MAX, Vec::new());
+        let cluster = session.admin()?.0;
+        let until = Instant::now() + CLOSING_TIME_MAX;
+        let mut closed = Vec::new();
         while !self.nodes.is_empty() {
             let members = async { cluster.leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
             closed = self.node_ids();
@@ -217,7 +221,8 @@ pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
 
 /// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
 pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
-    let (cluster, own) = (session.admin()?.0, find_own_certificate(session, &certificates).cloned());
+    let cluster = session.admin()?.0;
+    let own = find_own_certificate(session, &certificates).cloned();
     certificates.retain(|one| Some(one) != own.as_ref());
     cluster.revoke(certificates).await.map_err(Failure::from_admin_error)?;
     match cluster.revoke(own.into_iter().collect()).await {

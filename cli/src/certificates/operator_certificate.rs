@@ -40,7 +40,8 @@ pub(crate) fn managed_context(session: &Session) -> Option<Context> {
 /// On a node's server the name is the node's name, so that the key is revoked together with that server.
 pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Path) -> Result<Slug, Failure> {
     let is_here = |name: &str| directory.join(format!("{name}.key")).exists();
-    let (issued, now) = (ca.list()?, unix_seconds(SystemTime::now()));
+    let issued = ca.list()?;
+    let now = unix_seconds(SystemTime::now());
     let is_free = |name: &Slug| {
         let identity = Request::for_operator(ca.cluster(), name).identity.to_string();
         is_here(name.as_str()) || !issued.iter().any(|record| record.identity == identity && record.is_live(now))

@@ -303,7 +303,8 @@ fn describe_patient(patient: &Patient, lang: Lang) -> String {
 }
 
 async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let cluster = session.cluster()?;
+    let lang = session.out.lang;
     let (duplicate, main) =
         (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
@@ -334,7 +335,8 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
 
 /// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
 async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
-    let (lang, now) = (session.out.lang, time::now_ms());
+    let lang = session.out.lang;
+    let now = time::now_ms();
     let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + OVERLAP_HORIZON_MS).await
     else {
         session.out.print_remark(&say!(lang, "cli-bookings-unchecked", patient));
@@ -343,7 +345,8 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
     let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
     let mut found = Vec::new();
     for booking in all.iter().filter(|booking| overlaps_another(booking, &all)) {
-        let (id, slot) = (ids::format_id(&booking.id), booking.slot.clone().unwrap_or_default());
+        let id = ids::format_id(&booking.id);
+        let slot = booking.slot.clone().unwrap_or_default();
         if !session.out.format.is_json() {
             let start = zones.of_unit(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
             session.out.print_remark(&say!(lang, "cli-booked-twice", start, id, version = booking.version));

@@ -112,11 +112,13 @@ pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exi
 }
 
 async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let cluster = session.cluster()?;
+    let lang = session.out.lang;
     let patient_id = ids::resolve_patient(&cluster, &args.of.patient).await?.to_wire();
     let (newest_first, with_withdrawn) = (args.of.newest_first, args.withdrawn);
     let request = ListRecordsRequest { patient_id, newest_first, with_withdrawn, ..Default::default() };
-    let (mut listed, zone) = (cluster.records(request).await?, load_unit_zones(session, &cluster).await);
+    let mut listed = cluster.records(request).await?;
+    let zone = load_unit_zones(session, &cluster).await;
     listed.records.retain(|head| head.withdrawn == args.withdrawn);
     let exit = session.print_list(&list_view(lang, &zone, listed.as_of.as_ref(), &listed.records, &listed.gaps))?;
     for gap in plantao_fhir::readable::gap_sentences(lang, &listed.gaps, &|ms| zone.format_minute(ms, lang)) {
@@ -199,7 +201,8 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
-    let (object, header) = (parse_record_id(&args.record)?, session.write_header(&args.write)?);
+    let object = parse_record_id(&args.record)?;
+    let header = session.write_header(&args.write)?;
     let request = WithdrawRecordRequest {
         header: None,
         record_id: object.to_wire(),

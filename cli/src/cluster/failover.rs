@@ -47,7 +47,8 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
     })?;
     let member = before.find(&args.to);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: args.to.clone() })?;
-    let (id, name) = (member.node_id, member.name.clone());
+    let id = member.node_id;
+    let name = member.name.clone();
     let node = find_admin_endpoint(&cluster, &asked, id)
         .ok_or_else(|| Failure::Connect { why: text!("cli-no-answer", name).to_string() })?;
     let from = before.leader.as_ref().map(|leader| leader.name.clone());

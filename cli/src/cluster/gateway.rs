@@ -61,8 +61,11 @@ pub(crate) struct OpenArgs {
 }
 
 pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit, Failure> {
-    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
-    let (mut remarks, mut exit, mut changed) = (Vec::new(), Exit::Done, None);
+    let (cluster, _) = session.admin()?;
+    let lang = session.out.lang;
+    let mut remarks = Vec::new();
+    let mut exit = Exit::Done;
+    let mut changed = None;
     let gateway = match command {
         GatewayCommand::Show => choose_node_with_root_key(&cluster).await?.1.door,
         GatewayCommand::Close { yes } => {
@@ -138,7 +141,8 @@ fn build_open_request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, F
 }
 
 fn view(gateway: &Door, session: &Session) -> Report {
-    let (lang, at) = (session.out.lang, |port| format!("{}:{port}", gateway.name));
+    let lang = session.out.lang;
+    let at = |port| format!("{}:{port}", gateway.name);
     let mut footer = vec![match gateway.open {
         true => say!(
             lang,

@@ -150,11 +150,13 @@ pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) 
 }
 
 async fn start_maintenance(args: StartArgs, session: &Session) -> Result<Exit, Failure> {
-    let ((cluster, label), UntilArgs { until, consent }) = (session.admin()?, args.window);
+    let (cluster, label) = session.admin()?;
+    let UntilArgs { until, consent } = args.window;
     let until_ms = session.zone.parse_future(&until)?;
     let until = session.zone.format_minute(until_ms, session.out.lang);
     let Some(node) = args.node else {
-        let (change, message) = (Change::MaintenanceUntilMs(until_ms), text!("lead-maintained", until));
+        let change = Change::MaintenanceUntilMs(until_ms);
+        let message = text!("lead-maintained", until);
         return change_policy(&cluster, session, &label, PolicyChange { change, message, consent }).await;
     };
     let (node_id, node) = find_member(&fetch_status(&cluster).await?, &node)?;

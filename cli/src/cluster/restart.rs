@@ -78,7 +78,8 @@ struct RollingRestart<'a> {
 }
 
 pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
-    let ((cluster, label), lang) = (session.admin()?, session.out.lang);
+    let (cluster, label) = session.admin()?;
+    let lang = session.out.lang;
     let run = RollingRestart {
         args: &args,
         cluster: &cluster,
@@ -290,7 +291,8 @@ impl RollingRestart<'_> {
     }
 
     fn report(&self, steps: &[RestartStep<'_>]) -> Report {
-        let (lang, mut values) = (self.lang, Vec::new());
+        let lang = self.lang;
+        let mut values = Vec::new();
         let mut table =
             Table::new([Phrase("what"), Phrase("outcome"), Phrase("version")].map(Column::left).into(), Vec::new());
         for step in steps {

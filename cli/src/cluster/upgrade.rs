@@ -60,7 +60,8 @@ async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(Ad
     if !session.global.stale {
         return Err(Failure::NoLeader);
     }
-    let (nodes, mut first) = (Session::admin_nodes(cluster), None);
+    let nodes = Session::admin_nodes(cluster);
+    let mut first = None;
     let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
     let mut answers = Vec::new();
     for (node, answer) in nodes.into_iter().zip(asked) {
@@ -103,7 +104,8 @@ fn report(
     lang: Lang,
     minute: &dyn Fn(i64) -> String,
 ) -> Report {
-    let (common, target) = (common_level(picture), target_level(picture));
+    let common = common_level(picture);
+    let target = target_level(picture);
     let waiting: Vec<String> = picture
         .nodes
         .iter()

@@ -45,7 +45,9 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         for node in nodes {
             reading.spawn(read_retained_events(node.events(false)));
         }
-        let (mut all, mut silent, mut answered) = (Vec::new(), Vec::new(), false);
+        let mut all = Vec::new();
+        let mut silent = Vec::new();
+        let mut answered = false;
         for (reported, lost) in reading.join_all().await {
             answered |= lost.is_none();
             all.extend(reported);
@@ -92,7 +94,9 @@ type UnreachableNode = (String, String);
 
 /// Reads all events that one node has retained.
 async fn read_retained_events(mut follower: EventFollower) -> (Vec<ReportedEvent>, Option<UnreachableNode>) {
-    let (mut reported, mut lost, mut reporter) = (Vec::new(), None, (0, follower.address().to_owned()));
+    let mut reported = Vec::new();
+    let mut lost = None;
+    let mut reporter = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         match next {
             EventItem::Source(of) => reporter = (of.node_id, of.node_name),
@@ -133,7 +137,8 @@ fn describe_event(event: &Event) -> Option<Text> {
     let (node, other) = (event.node_name.clone(), event.other_node_name.clone());
     let before = (!other.is_empty()).then(|| other.clone());
     let votes = event.role() != NodeRole::Learner;
-    let (code, message) = (event.code, plantao_proto::refusal::received_text(event.text.as_ref(), &event.message));
+    let code = event.code;
+    let message = plantao_proto::refusal::received_text(event.text.as_ref(), &event.message);
     Some(match event.kind() {
         EventKind::Unspecified => return None,
         EventKind::Started => text!("event-started", node),

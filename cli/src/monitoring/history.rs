@@ -85,7 +85,8 @@ enum HistoryEntry<'a> {
 
 /// Merges changes of leader, outages and quorum recoveries, the latest first, up to `limit` entries.
 fn entries(found: &GetHistoryResponse, limit: u32) -> Vec<HistoryEntry<'_>> {
-    let (mut changes, mut outages) = (found.changes.clone(), Vec::new());
+    let mut changes = found.changes.clone();
+    let mut outages = Vec::new();
     for stoppage in &found.stoppages {
         let is_within = |at_ms: i64| (stoppage.start_ms..=stoppage.end_ms + ROW_DELAY_MS_MAX).contains(&at_ms);
         // An outage and the election that ends it are one entry. A single node's outage merges only if it was no longer than the

@@ -21,7 +21,8 @@ pub(crate) struct LogsArgs {
 }
 
 pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
-    let (servers, lang) = (Servers::fetch(&session.admin()?.0, session).await?, session.out.lang);
+    let servers = Servers::fetch(&session.admin()?.0, session).await?;
+    let lang = session.out.lang;
     let server = servers.find(&args.node)?;
     let mut processes = server.processes(args.lines, lang).await?;
     processes.retain(|process| process.page.is_empty() != args.page);

@@ -65,7 +65,8 @@ pub(crate) struct SetArgs {
 }
 
 pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit, Failure> {
-    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (cluster, _) = session.admin()?;
+    let lang = session.out.lang;
     let remark = match command {
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
@@ -96,7 +97,8 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
 
 /// Sends a test e-mail from every node, because any node may be the last one that can report an outage.
 async fn test_all(cluster: &Cluster, session: &Session) -> Result<Exit, Failure> {
-    let (asked, lang) = (status::poll_status(cluster).await, session.out.lang);
+    let asked = status::poll_status(cluster).await;
+    let lang = session.out.lang;
     let status = status::Status::merge(&asked).ok_or_else(|| status::no_answer_failure(&asked, session))?;
     let mut tests = Vec::new();
     for member in status.members() {
@@ -112,7 +114,8 @@ async fn test_all(cluster: &Cluster, session: &Session) -> Result<Exit, Failure>
             session.out.print_stderr(&line);
         }
     };
-    let (mut results, mut outcome) = (stream::iter(tests).buffered(SENDERS_AT_ONCE), Ok(Exit::Done));
+    let mut results = stream::iter(tests).buffered(SENDERS_AT_ONCE);
+    let mut outcome = Ok(Exit::Done);
     while let Some((name, result)) = results.next().await {
         match result {
             Some(Ok(())) => session.out.print_remark(&say!(lang, "cli-mail-accepted", node = name)),

@@ -29,7 +29,9 @@ pub(crate) struct SupportArgs {
 }
 
 pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
-    let ((cluster, _), now_ms, lang) = (session.admin()?, time::now_ms(), session.out.lang);
+    let (cluster, _) = session.admin()?;
+    let now_ms = time::now_ms();
+    let lang = session.out.lang;
     let time = time::rfc3339(now_ms).unwrap_or_default();
     let file = NewFile::create(
         &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
@@ -100,7 +102,8 @@ async fn checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
 }
 
 async fn events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
-    let (mut follower, mut events) = (node.events(false), Vec::new());
+    let mut follower = node.events(false);
+    let mut events = Vec::new();
     while let Some(told) = follower.next().await {
         match told {
             EventItem::Source(_) => {}

@@ -114,7 +114,8 @@ pub(crate) async fn summary(session: &Session) -> Option<String> {
     let listing = async { TodoClient::find(session).await?.items(Lang::En).await };
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
     let open = Vec::from_iter(items.iter().filter(|item| is_open(item)));
-    let (lang, urgent) = (session.out.lang, open.iter().filter(|item| item.urgency() <= Urgency::Today).count());
+    let lang = session.out.lang;
+    let urgent = open.iter().filter(|item| item.urgency() <= Urgency::Today).count();
     Some(if open.is_empty() {
         say!(lang, "todo-nothing")
     } else {
@@ -185,7 +186,8 @@ fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
 
 /// Sentences do not fit into columns, so people get a list.
 fn text(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> String {
-    let (lang, open) = (reader.lang, items.partition_point(is_open));
+    let lang = reader.lang;
+    let open = items.partition_point(is_open);
     let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
     let shown = if all { items } else { &items[..open] };
     for group in shown.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {

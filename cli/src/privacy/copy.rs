@@ -61,7 +61,8 @@ pub(super) struct RequestArgs {
 }
 
 pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let cluster = session.cluster_without_provisional()?;
+    let lang = session.out.lang;
     let (action, request) = match command {
         CopyCommand::List => {
             let (at, requests) = cluster.copy_requests().await?;
@@ -83,14 +84,17 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
 }
 
 async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let (received_ms, lang) = (args.received.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.out.lang);
+    let received_ms = args.received.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
+    let lang = session.out.lang;
     let patient_id = ids::resolve_patient_label(cluster, &args.patient).await?.to_wire();
     let known = actors::list_actors(cluster).await?;
-    let (clinician, header) = (actors::find(&known, &args.clinician)?, session.write_header(&args.write)?);
+    let clinician = actors::find(&known, &args.clinician)?;
+    let header = session.write_header(&args.write)?;
     if clinician.ended || !clinician.roles.iter().any(|role| role == Kind::Clinician.as_str()) {
         return Err(Failure::NoClinician { login: clinician.login.clone() });
     }
-    let (id, clinician_id) = (header.request_id.to_wire(), clinician.id.clone());
+    let id = header.request_id.to_wire();
+    let clinician_id = clinician.id.clone();
     let request = OpenCopyRequestRequest { header: None, id, patient_id, clinician_id, received_ms };
     let written = cluster.open_copy_request(&header, request).await?;
     let change = PrivacyChange { action: "copy.request", number: Some(written.version), changed: written.changed };
@@ -103,7 +107,8 @@ async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> R
 }
 
 async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let (file, lang) = (NewFile::create(to)?, session.out.lang);
+    let file = NewFile::create(to)?;
+    let lang = session.out.lang;
     let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {msg}");
     let shown = bar.clone();
     let on_progress = move |progress: CopyProgress| {

@@ -61,7 +61,8 @@ enum ResidencyCommand {
 }
 
 pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
+    let cluster = session.operator_cluster()?;
+    let lang = session.out.lang;
     let (action, written) = match args.command.unwrap_or(ResidencyCommand::List) {
         ResidencyCommand::List => return session.print_list(&report(lang, &cluster.residency().await?)),
         ResidencyCommand::Declare { country, node, copy, basis } => {

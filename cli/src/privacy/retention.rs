@@ -45,7 +45,9 @@ pub(crate) enum RetentionCommand {
 }
 
 pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, reader, lang) = (session.cluster_without_provisional()?, session.formatter(), session.out.lang);
+    let cluster = session.cluster_without_provisional()?;
+    let reader = session.formatter();
+    let lang = session.out.lang;
     let report = match command {
         RetentionCommand::Expired => {
             let (at, retentions) = cluster.expired().await?;

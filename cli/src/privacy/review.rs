@@ -52,7 +52,8 @@ struct SignArgs {
 }
 
 pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, number) = (session.cluster_without_provisional()?, args.number.unwrap_or_default());
+    let cluster = session.cluster_without_provisional()?;
+    let number = args.number.unwrap_or_default();
     if let Some(ReviewCommand::Sign(args)) = args.command {
         return sign(args, &cluster.with_fresh_reads(), session).await;
     }
@@ -69,7 +70,8 @@ async fn read(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResp
 }
 
 async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let (remarks, lang) = (input::flag_or_stdin(args.remarks.unwrap_or_default())?, session.out.lang);
+    let remarks = input::flag_or_stdin(args.remarks.unwrap_or_default())?;
+    let lang = session.out.lang;
     if !args.yes {
         // Shows the current list first, so that a person signs what they have just seen.
         let today = read(0, cluster).await?.actors;

@@ -38,7 +38,8 @@ pub(super) struct SettingsArgs {
 }
 
 pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let cluster = session.cluster_without_provisional()?;
+    let lang = session.out.lang;
     if args == SettingsArgs::default() {
         return session.print_list(&report(lang, &super::fetch_duties(&cluster).await?.settings.unwrap_or_default()));
     }

@@ -26,7 +26,8 @@ pub(super) struct StatisticsArgs {
 }
 
 pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster_without_provisional()?.with_timeout(), session.out.lang);
+    let cluster = session.cluster_without_provisional()?.with_timeout();
+    let lang = session.out.lang;
     let file = to.as_deref().map(NewFile::create).transpose()?;
     let counted =
         cluster.client().get_statistics(GetStatisticsRequest { read: Some(cluster.read_options()), year }).await?;
@@ -65,7 +66,8 @@ fn describe(lang: Lang, cell: &StatisticsCell) -> String {
 
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
     let row = |cell: &StatisticsCell| {
-        let (month, what) = (format!("{year}-{:02}", cell.month), describe(lang, cell));
+        let month = format!("{year}-{:02}", cell.month);
+        let what = describe(lang, cell);
         let [count, patients] = [cell.count, cell.patients].map(|count| count.to_string());
         [month, cell.unit.clone(), cell.age_band.clone(), what, count, patients].map(Cell::from).into()
     };

@@ -271,9 +271,10 @@ impl Session {
     ) -> Result<Exit, Failure> {
         match &written {
             Ok(done) if !self.out.format.is_json() && !id_has_other_content(done) => {
-                let (lang, outcome) =
-                    (self.out.lang, if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
-                let (outcome, id) = (lang.word(outcome), change.object.to_string());
+                let lang = self.out.lang;
+                let outcome = if done.changed { Phrase("confirmed") } else { Phrase("already-so") };
+                let outcome = lang.word(outcome);
+                let id = change.object.to_string();
                 let fields = vec![(Phrase("outcome"), outcome.into()), (what, name.into()), (Phrase("id"), id.into())];
                 self.print_list(&Report {
                     table: Table::pairs(lang, fields),
@@ -340,14 +341,12 @@ impl Session {
 
 fn open_cluster(settings: &context::ResolvedContext, options: &ConnectOptions) -> Result<Cluster, Failure> {
     Cluster::open_beside(&settings.context, settings.operator.as_ref(), options).map_err(|error| {
-        let (why, distrust) = (
-            error_chain(&error),
-            match &error {
-                OpenError::Credentials { source, .. } => Distrust::of_credentials(source),
-                OpenError::OtherCluster { .. } => Some(Distrust::OtherCluster),
-                _ => None,
-            },
-        );
+        let why = error_chain(&error);
+        let distrust = match &error {
+            OpenError::Credentials { source, .. } => Distrust::of_credentials(source),
+            OpenError::OtherCluster { .. } => Some(Distrust::OtherCluster),
+            _ => None,
+        };
         match distrust {
             Some(distrust) => Failure::Distrusted { distrust, why },
             None => Failure::Credentials { why },

@@ -176,7 +176,8 @@ async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, No
         .iter()
         .enumerate()
         .map(|(at, address)| async move { (at, probe_address(cluster, needs, at, address).await) });
-    let (mut asking, began) = (asking.collect::<FuturesUnordered<_>>(), Instant::now());
+    let mut asking = asking.collect::<FuturesUnordered<_>>();
+    let began = Instant::now();
     let (mut until, mut answers) = (None, 0);
     while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + PROBE_TIME_MAX), asking.next()).await {
         if !matches!(knock, NodeProbeResult::Down(_)) {

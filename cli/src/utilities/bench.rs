@@ -94,7 +94,8 @@ async fn check_trial(session: &Session) -> Result<(), Failure> {
     for node in Session::admin_nodes(&cluster) {
         asking.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
     }
-    let (mut diagnoses, mut failure) = (Vec::new(), None);
+    let mut diagnoses = Vec::new();
+    let mut failure = None;
     for answer in asking.join_all().await {
         match answer {
             Ok(answer) => diagnoses.push(answer),

@@ -125,7 +125,8 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 }
 
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
-    let (ca, lang) = (args.ca.open_for_signing(session)?, session.out.lang);
+    let ca = args.ca.open_for_signing(session)?;
+    let lang = session.out.lang;
     let node = Ports { host: args.host.to_string(), first: args.port };
     let state = || {
         let saved = Contexts::load(contexts).ok()?;
@@ -172,7 +173,9 @@ async fn wait_for_endpoint(
     contexts: &Path,
     session: &Session,
 ) -> Result<EndpointKind, Failure> {
-    let (lang, until, mut told) = (session.out.lang, Instant::now() + session.timeout(), String::new());
+    let lang = session.out.lang;
+    let until = Instant::now() + session.timeout();
+    let mut told = String::new();
     loop {
         let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(EndpointKind::Node) };
         let only_relays = try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();

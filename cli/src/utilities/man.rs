@@ -63,7 +63,9 @@ fn page(command: &Command, lang: Lang) -> io::Result<RunbookPage> {
 
 /// Formats examples and exit codes. Each section is a title with a colon, then indented lines that are kept verbatim.
 fn format_examples(text: &str) -> String {
-    let (mut page, mut fixed, mut gap) = (String::new(), false, false);
+    let mut page = String::new();
+    let mut fixed = false;
+    let mut gap = false;
     for line in text.lines() {
         if line.is_empty() {
             gap = true;

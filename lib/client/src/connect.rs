@@ -156,7 +156,8 @@ impl AdminNode {
     /// Creates a client for the local node's `archive.socket`, which serves only the calls that copy the archive. Needs a Tokio
     /// runtime, and does not connect yet.
     pub fn at_socket(path: &std::path::Path) -> Self {
-        let (address, path) = (path.display().to_string(), path.to_owned());
+        let address = path.display().to_string();
+        let path = path.to_owned();
         let connect = tower::service_fn(move |_: http::Uri| {
             let path = path.clone();
             async move { tokio::net::UnixStream::connect(path).await.map(hyper_util::rt::TokioIo::new) }

@@ -91,7 +91,8 @@ impl Watchdog {
             let spare = cluster.endpoint(at).spare_channel();
             async move { answers_health_check(spare.clone()).await || answers_health_check(spare).await }
         };
-        let (began, mut others) = (Instant::now(), FuturesUnordered::from_iter(cluster.others(at).map(check)));
+        let began = Instant::now();
+        let mut others = FuturesUnordered::from_iter(cluster.others(at).map(check));
         let another_answers = async {
             while let Some(has_answered) = others.next().await {
                 if has_answered {

@@ -124,8 +124,8 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     };
     let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
     let phone = |number: &String| {
-        let (mut phone, sent) =
-            (given("phone", number)?, kept("telecom", "value", &|sent| digits(sent) == digits(number)));
+        let mut phone = given("phone", number)?;
+        let sent = kept("telecom", "value", &|sent| digits(sent) == digits(number));
         let mut uses = sent.iter().filter_map(|sent| sent["use"].as_str());
         if let Some(usage) = uses.find(|usage| matches!(*usage, "home" | "work" | "mobile" | "temp")) {
             phone["use"] = usage.into();

@@ -116,13 +116,15 @@ pub fn submit_conflicting_for_source<'a>(
 impl ImportRun<'_> {
     async fn submit(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
         self.load_directory().await?;
-        let (cluster, mut agenda) = (&self.client.cluster, BookingPhase::default());
+        let cluster = &self.client.cluster;
+        let mut agenda = BookingPhase::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next(&mut batches).await? {
             let candidates = self.booking_candidates(&mut agenda, items).await?;
             let book = candidates.iter().map(|one| {
                 let v1::Booking { patient_id, slot, .. } = one.query.booking.clone().unwrap_or_default();
-                let (appointment_id, document) = (one.id.to_wire(), one.item.clone());
+                let appointment_id = one.id.to_wire();
+                let document = one.item.clone();
                 cluster.book(v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() })
             });
             for (one, booked) in candidates.iter().zip(concurrently(book.collect(), CONCURRENCY).await) {

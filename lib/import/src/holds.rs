@@ -125,7 +125,8 @@ impl ImportRun<'_> {
     }
 
     pub(super) async fn load_markers(&mut self) -> Result<(), HaltReason> {
-        let (client, mut page) = (self.client, v1::Page { size: COMPARED_MAX as u32, ..Default::default() });
+        let client = self.client;
+        let mut page = v1::Page { size: COMPARED_MAX as u32, ..Default::default() };
         while self.holds.stored.len() < MARKERS_MAX {
             let source = Some(client.options.source.clone().unwrap_or_default());
             let request =
@@ -253,8 +254,10 @@ impl ImportRun<'_> {
 
     /// Returns the patients that the unread lines of a file name.
     async fn patients_in_unread_lines(&mut self, part: u32, outline: &PartOutline) -> Vec<PatientRef> {
-        let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, ReadStatus::Unread(..)));
-        let (export, mut named) = (Arc::clone(&self.export), self.holds.named.remove(&part).unwrap_or_default());
+        let lines = self.holds.missing.remove(&part);
+        let is_unread = matches!(outline.verdict, ReadStatus::Unread(..));
+        let export = Arc::clone(&self.export);
+        let mut named = self.holds.named.remove(&part).unwrap_or_default();
         if !is_unread && lines.is_none() {
             return Vec::from_iter(named);
         }

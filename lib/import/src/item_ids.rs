@@ -231,7 +231,8 @@ impl ImportRun<'_> {
     }
 
     fn is_transfer<T>(&self, one: &Candidate<T>, stored: &v1::ItemFinding) -> Result<bool, HaltReason> {
-        let (ours, was) = (one.query.booking.clone().unwrap_or_default(), stored.slot.clone().unwrap_or_default());
+        let ours = one.query.booking.clone().unwrap_or_default();
+        let was = stored.slot.clone().unwrap_or_default();
         // A patient cannot be in two units at once, so the same start means the same visit.
         let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
             && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
@@ -260,7 +261,8 @@ impl ImportRun<'_> {
             self.refuse(&one, Fault::OpenLine.into());
             return Ok(None);
         }
-        let (asked, id) = (id_from(&one.query.id)?, id_from(&finding.id)?);
+        let asked = id_from(&one.query.id)?;
+        let id = id_from(&finding.id)?;
         if let Some(first) = self.claims.claim(asked, one.claim()) {
             let is_copy = first.content == one.content && (first.place.part != one.place.part || !one.has_own_id);
             let duplicate = ItemError::ConflictsWith(

@@ -305,7 +305,8 @@ impl<'a> Ledger<'a> {
         }
         self.report.duplicate_count += 1;
         if self.report.duplicates.len() < ISSUES_MAX {
-            let (file, line) = (self.file(place).to_owned(), place.line.into());
+            let file = self.file(place).to_owned();
+            let line = place.line.into();
             self.report.duplicates.push(ProbableDuplicate { file, line, other });
         }
     }
@@ -350,7 +351,8 @@ impl<'a> Ledger<'a> {
     }
 
     fn make_issue(&mut self, place: ExportPosition, item_error: ItemError) -> Option<Issue> {
-        let (file, line) = (self.file(place), place.line.into());
+        let file = self.file(place);
+        let line = place.line.into();
         Some(match item_error {
             ItemError::NotTried | ItemError::Erased => return None,
             ItemError::Problem(problem) => self.issue_of(place, problem),

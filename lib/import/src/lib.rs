@@ -294,10 +294,8 @@ async fn open(path: &Path) -> Result<Arc<Export>, ImportError> {
 }
 
 async fn open_with(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
-    let (paths, options) = (
-        [path.to_owned()],
-        plantao_import_read::ExportOptions { corrections, ..plantao_import_read::ExportOptions::default() },
-    );
+    let paths = [path.to_owned()];
+    let options = plantao_import_read::ExportOptions { corrections, ..plantao_import_read::ExportOptions::default() };
     let opened = tokio::task::spawn_blocking(move || Export::open(&paths, options, &|_| {})).await;
     let export =
         opened.map_err(|error| ImportError::Directory { path: path.to_owned(), source: io::Error::other(error) })??;

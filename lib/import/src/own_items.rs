@@ -57,7 +57,8 @@ impl ExportedResource {
         client: &ImportClient,
         finding: &v1::ItemFinding,
     ) -> Result<Option<Bytes>, ItemError> {
-        let (patient, authored_ms) = (id_from(&finding.patient_id)?, finding.authored_ms);
+        let patient = id_from(&finding.patient_id)?;
+        let authored_ms = finding.authored_ms;
         let row = plantao_fhir::Record { patient, kind: &finding.record_kind, authored_ms };
         let versions = if finding.is_changed_by_staff { VERSIONS_MAX } else { 1 };
         for version in (1..=finding.version).rev().take(versions) {

@@ -102,12 +102,15 @@ impl ExpectedItem {
         sha256: &[u8],
         bytes: u64,
     ) -> Option<Self> {
-        let (id, sha256) = (Id::from_wire(&finding.id).ok()?, sha256.try_into().ok()?);
+        let id = Id::from_wire(&finding.id).ok()?;
+        let sha256 = sha256.try_into().ok()?;
         Some(Self { kind, place, id, version: finding.version, sha256, bytes })
     }
 
     async fn is_identical(&self, client: &ImportClient) -> Result<bool, Error> {
-        let (cluster, read, id) = (&client.cluster, Some(client.read), self.id.to_wire());
+        let cluster = &client.cluster;
+        let read = Some(client.read);
+        let id = self.id.to_wire();
         let fits = |document: &[u8]| Sha256::digest(document)[..] == self.sha256;
         match self.kind {
             TallyKind::Record => {
@@ -170,7 +173,8 @@ impl Importer {
         read: v1::ReadOptions,
         on_progress: OnProgress<'_>,
     ) -> Result<ReadBackReport, ImportError> {
-        let (started, mut report) = (Instant::now(), ReadBackReport::default());
+        let started = Instant::now();
+        let mut report = ReadBackReport::default();
         if export.count(phase) == 0 {
             return Ok(report);
         }

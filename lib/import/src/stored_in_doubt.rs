@@ -92,11 +92,12 @@ impl ImportRun<'_> {
         booking: &plantao_import_read::Booking,
         suspects: &[ChartRef],
     ) -> Result<Vec<(Id, Id)>, Error> {
-        let (client, mut stored) = (self.client, Vec::new());
+        let client = self.client;
+        let mut stored = Vec::new();
         if booking.id.is_empty() {
             for chart in suspects {
-                let (of, from_ms) =
-                    (Some(Of::PatientId(chart.patient.to_wire())), self.instant(chart.unit, booking.start));
+                let of = Some(Of::PatientId(chart.patient.to_wire()));
+                let from_ms = self.instant(chart.unit, booking.start);
                 let request = v1::ListAppointmentsRequest {
                     read: Some(client.read),
                     of,

@@ -80,7 +80,8 @@ pub fn export(sources: &Files) -> io::Result<Files> {
 
 fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
     let language = language_of(path);
-    let (markdown, up) = (text(sources, path)?, "../".repeat(path.matches('/').count()));
+    let markdown = text(sources, path)?;
+    let up = "../".repeat(path.matches('/').count());
     let body = linked_body(sources, path, markdown, &up);
     let menu = [("SUMARIO.html", "Sumário"), ("SUMMARY.html", "Contents"), (language.printable, language.emergency)];
     let menu = menu.map(|(file, label)| format!("<a href=\"{up}{file}\">{label}</a>")).concat();
@@ -133,7 +134,8 @@ fn render_printable(
 }
 
 fn document(language: &Language, title: &str, body: &str) -> Vec<u8> {
-    let (tag, style) = (language.tag, include_str!("style.css"));
+    let tag = language.tag;
+    let style = include_str!("style.css");
     format!(
         "<!doctype html><html lang=\"{tag}\"><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\

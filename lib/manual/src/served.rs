@@ -75,7 +75,8 @@ impl Manual {
 
 /// Escapes Markdown syntax except backticks, which explanations use for commands.
 fn escape_markdown(text: &str) -> String {
-    let (mut escaped, mut is_code) = (String::new(), false);
+    let mut escaped = String::new();
+    let mut is_code = false;
     for letter in text.chars() {
         if letter == '`' {
             is_code = !is_code;

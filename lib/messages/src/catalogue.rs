@@ -96,7 +96,8 @@ impl Lang {
     }
 
     fn format(self, id: &str, values: Option<&FluentArgs<'_>>) -> Option<Cow<'static, str>> {
-        let (bundle, mut errors) = (&self.file(id).bundle, Vec::new());
+        let bundle = &self.file(id).bundle;
+        let mut errors = Vec::new();
         let pattern = match id.split_once('.') {
             Some((id, attribute)) => bundle.get_message(id)?.get_attribute(attribute)?.value(),
             None => bundle.get_message(id)?.value()?,

@@ -33,7 +33,8 @@ const WITH_VALUES: [u32; 6] = [
 
 /// What to do about a code that an import met; `None` if this version does not know the code.
 pub fn remedy(frontend: Frontend, code: u32) -> Option<&'static str> {
-    let (code, lang) = (codes::find(code)?, frontend.lang());
+    let code = codes::find(code)?;
+    let lang = frontend.lang();
     // The usual remedy may be meant for another command, or need a terminal.
     let in_web_app = || code.part(lang, ".page-fix").filter(|_| frontend == Frontend::WebApp);
     Some(code.part(lang, ".import-fix").or_else(in_web_app).unwrap_or_else(|| code.fix(lang)))

@@ -268,8 +268,8 @@ impl ProtectionFacts {
         if self.computers.is_empty() {
             return None;
         }
-        let (topic, all) =
-            ("Backup dos computadores", count(self.computers.len() as u64, "computador", "computadores"));
+        let topic = "Backup dos computadores";
+        let all = count(self.computers.len() as u64, "computador", "computadores");
         let faulty: Vec<&str> =
             self.computers.iter().filter(|one| !one.is_in_order()).map(|one| one.name.as_str()).collect();
         let summary = if faulty.is_empty() {

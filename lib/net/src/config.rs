@@ -295,7 +295,8 @@ impl Ports {
     }
 
     fn nth(&self, offset: u16) -> String {
-        let (host, port) = (&self.host, self.first.saturating_add(offset));
+        let host = &self.host;
+        let port = self.first.saturating_add(offset);
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
     }
 }

@@ -16,7 +16,9 @@ use plantao_text::Phrase;
 /// # Errors
 /// The errors of any read.
 pub async fn list_affected_patients(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
-    let (cluster, mut patients, mut page_token) = (cluster.patiently(), Vec::new(), Bytes::new());
+    let cluster = cluster.patiently();
+    let mut patients = Vec::new();
+    let mut page_token = Bytes::new();
     for _ in 0..PAGES_MAX {
         let page =
             cluster.list_affected(v1::ListAffectedRequest { read: Some(LINEARIZABLE), number, page_token }).await?;

@@ -35,7 +35,8 @@ pub fn statistics_csv(year: u32, cells: &[v1::StatisticsCell]) -> String {
             Some(What::RecordKind(kind)) => ("registros", labelled("tipo", readable::record_kind(kind))),
             None => ("", String::new()),
         };
-        let (unit, ages) = (labelled("unidade", &cell.unit), age_band(&cell.age_band));
+        let unit = labelled("unidade", &cell.unit);
+        let ages = age_band(&cell.age_band);
         let [year, month, count, patients] = [year, cell.month, cell.count, cell.patients].map(|it| it.to_string());
         [year, month, unit, ages, class.to_owned(), what, count, patients]
     };

@@ -123,7 +123,8 @@ fn server_finding(
         LockEventKind::Refused => Some(say!(lang, "lock-refused", at = time(event.at_ms), address = event.address)),
         LockEventKind::Unspecified => None,
     };
-    let (silent, is_blocked) = (unresponsive_unlock_servers(server), server.is_blocked || server.is_removed);
+    let silent = unresponsive_unlock_servers(server);
+    let is_blocked = server.is_blocked || server.is_removed;
     let remarks = [
         (!is_blocked).then(|| say!(lang, "lock-unblocked")),
         (!silent.is_empty()).then(|| say!(lang, "lock-silent-keepers", names = silent)),
@@ -146,7 +147,8 @@ fn server_finding(
 }
 
 fn gateway_finding(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> TheftFinding {
-    let (is_unused, since) = (theft.visits.is_empty() && !theft.visits_incomplete, time(theft.visits_since_ms));
+    let is_unused = theft.visits.is_empty() && !theft.visits_incomplete;
+    let since = time(theft.visits_since_ms);
     let visit = |one: &v1::DoorVisit| {
         let person = if one.actor_id.is_empty() { say!(lang, "lock-nobody") } else { one.person.clone() };
         say!(

@@ -107,7 +107,8 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
         return call();
     }
     IS_WAITING.set(true);
-    let (others, _waiting) = (WAITING.fetch_add(1, Ordering::Relaxed), WaitGuard);
+    let others = WAITING.fetch_add(1, Ordering::Relaxed);
+    let _waiting = WaitGuard;
     if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
 }
 

@@ -137,7 +137,8 @@ impl<'a> Plaintext<'a> {
 
     /// The passwords of a computer.
     pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
-        let (owner, account) = (KeyOwner::Unit(row.unit), &row.account);
+        let owner = KeyOwner::Unit(row.unit);
+        let account = &row.account;
         decoded(&self.decrypt(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
     }
 

@@ -22,7 +22,8 @@ pub(super) struct Gateway {
 }
 
 pub(super) async fn open(cluster: &LocalCluster) -> anyhow::Result<Gateway> {
-    let (folder, now) = (cluster.directory().join("porta"), SystemTime::now());
+    let folder = cluster.directory().join("porta");
+    let now = SystemTime::now();
     let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
     let operator = operator(cluster)?;
     let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;

@@ -78,7 +78,8 @@ impl Printer {
 
     /// Formats a number as `14,592` or `14.592`, depending on the language.
     pub(super) fn format_number(&self, number: u64) -> String {
-        let (digits, mut text) = (number.to_string(), String::new());
+        let digits = number.to_string();
+        let mut text = String::new();
         for (at, digit) in digits.chars().enumerate() {
             if at > 0 && (digits.len() - at).is_multiple_of(3) {
                 text.push(if self.lang == Lang::PtBr { '.' } else { ',' });

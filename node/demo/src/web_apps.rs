@@ -92,7 +92,8 @@ pub(super) fn start(
     for nth in (0..).take(units.len()) {
         addresses.push((free_address(7_480 + nth)?, free_address(7_443 + nth)?));
     }
-    let (mut web_apps, day) = (Vec::new(), day.map(|day| format!("?dia={day}")).unwrap_or_default());
+    let mut web_apps = Vec::new();
+    let day = day.map(|day| format!("?dia={day}")).unwrap_or_default();
     printer.line(&say!(printer.lang, "demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();

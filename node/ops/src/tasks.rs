@@ -295,7 +295,8 @@ async fn supervise(
         }
         let how = if ended.is_err() { "panicked" } else { "ended" };
         let panics::Panic { location: place, reason } = ended.err().unwrap_or_default();
-        let (name, description) = (task.name(), task.does());
+        let name = task.name();
+        let description = task.does();
         let next = match (task.policy(), &mut make) {
             (FailurePolicy::Restart, Some(make)) => make,
             (FailurePolicy::RunWithout, _) => {

@@ -18,7 +18,8 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     let probing = async {
         let timer = consensus.disk_timer();
         for count in 1..=usize::MAX {
-            let (write, file) = (timer.begin_write(), file.clone());
+            let write = timer.begin_write();
+            let file = file.clone();
             let written = blocking(move || probe(&file)).await;
             drop(write);
             timer.set_probe_failed(matches!(written, Ok(Err(_))));

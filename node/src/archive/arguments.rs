@@ -64,7 +64,8 @@ impl ArchiveArguments {
         let mut sources = timelines::choose(self.timeline.as_deref(), |timeline| {
             Ok(ArchiveSources::open_timeline(runtime.clone(), &self.from, secret()?, loss, timeline)?)
         })?;
-        let (cluster, key) = (sources.cluster(), sources.newest_head().grant.cluster_key);
+        let cluster = sources.cluster();
+        let key = sources.newest_head().grant.cluster_key;
         erasures::add_files(sources.erasures_mut(), &self.erasures, cluster, &key)?;
         let is_later = self.at.is_none_or(|at_ms| at_ms > sources.newest_head().until_ms);
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| is_later) {

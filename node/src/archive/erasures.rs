@@ -32,7 +32,8 @@ pub(crate) fn add_files(
 /// # Errors
 /// The standard output fails.
 pub(crate) fn describe(erasures: &ErasureLists, erased: u64, hidden: u64) -> std::io::Result<()> {
-    let (mut out, until) = (std::io::stdout(), format_rfc3339(erasures.until_ms).unwrap_or_default());
+    let mut out = std::io::stdout();
+    let until = format_rfc3339(erasures.until_ms).unwrap_or_default();
     if erased > 0 {
         writeln!(out, "{}", text!("server-patients-who-erased-later-stay", erased))?;
     }

@@ -28,8 +28,9 @@ impl ChunkScan {
         is_wanted: impl Fn(ImageId) -> bool,
         visit: ChunkVisitor<'_>,
     ) -> Result<Self> {
-        let (progress, total, mut scan) =
-            (ProgressPrinter::new(), rows::images_head(view)?.image_bytes, Self::default());
+        let progress = ProgressPrinter::new();
+        let total = rows::images_head(view)?.image_bytes;
+        let mut scan = Self::default();
         for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
             let (id, row) = image.map(|(id, row)| (ImageId::from_bytes(id), row))?;
             if !is_wanted(id) {
@@ -53,7 +54,8 @@ impl ChunkScan {
         chunks: Vec<ChunkId>,
         visit: ChunkVisitor<'_>,
     ) -> Result<Vec<ChunkId>> {
-        let (mut lost, mut is_given_up) = (Vec::new(), false);
+        let mut lost = Vec::new();
+        let mut is_given_up = false;
         for chunk in chunks {
             match visit(chunk)? {
                 true => {}

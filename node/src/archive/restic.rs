@@ -22,9 +22,11 @@ pub(super) fn each_chunk(
     visit: ChunkVisitor<'_>,
     scan: &mut ChunkScan,
 ) -> Result<()> {
-    let (progress, mut done) = (ProgressPrinter::new(), 0_u64);
+    let progress = ProgressPrinter::new();
+    let mut done = 0_u64;
     for computer in rows::computers(view)? {
-        let (mut from, copied_below) = (0, copied_below(view, computer.id)?);
+        let mut from = 0;
+        let copied_below = copied_below(view, computer.id)?;
         while let files @ [.., last] = &rows::arrivals(view, computer.id, from, PAGE_ROWS_MAX)?[..] {
             for file in files {
                 let lost = scan.scan_file(view, chunks_of_upload(view, file.upload)?, visit)?;

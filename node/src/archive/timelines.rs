@@ -14,7 +14,8 @@ pub(super) fn choose(
     flag: Option<&str>,
     open: impl Fn(Option<&str>) -> anyhow::Result<ArchiveSources>,
 ) -> anyhow::Result<ArchiveSources> {
-    let (console, mut opened) = (Console::current(), open(flag));
+    let console = Console::current();
+    let mut opened = open(flag);
     while let Some(ReadError::Forked(timelines) | ReadError::NoSuchTimeline(timelines)) =
         opened.as_ref().err().and_then(anyhow::Error::downcast_ref)
     {
@@ -45,7 +46,8 @@ fn print_timelines<'a>(title: Text, timelines: impl IntoIterator<Item = &'a Time
     let mut out = std::io::stderr().lock();
     let _ = writeln!(out, "{}", lang.say(title));
     for one in timelines {
-        let (started_at, last_change) = (one.began_ms().map(format_time), format_time(one.last_change_ms()));
+        let started_at = one.began_ms().map(format_time);
+        let last_change = format_time(one.last_change_ms());
         let _ = writeln!(out, "{}", say!(lang, "backup-timeline", id = one.id, began = started_at, last_change));
     }
 }

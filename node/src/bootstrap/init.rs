@@ -154,9 +154,11 @@ pub(crate) fn make_slots(
     entropy: &dyn Entropy,
 ) -> anyhow::Result<Arc<StorageCipher>> {
     let root_secret = slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
-    let (storage_secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let storage_secret = slot_secret(config, &config.slots.storage)?;
+    let cost = passphrase_cost(config)?;
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
-    let (slots, storage) = (DataDir::new(&config.node.data_dir).slots(), StorageKey::generate(entropy));
+    let slots = DataDir::new(&config.node.data_dir).slots();
+    let storage = StorageKey::generate(entropy);
     SlotFile::new(&slots, "storage").store(&Slot::wrap_storage_key(
         &storage,
         place,

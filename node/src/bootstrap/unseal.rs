@@ -73,7 +73,8 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let identity = &node.identity;
     ensure!(identity.keyed, text!("server-node-off-site", node = identity.node));
     let source = config.slots.root.as_ref().context(Phrase("server-slots-root-not-configured-names-secret"))?;
-    let (secret, cost) = (slot_secret(&config, source)?, passphrase_cost(&config)?);
+    let secret = slot_secret(&config, source)?;
+    let cost = passphrase_cost(&config)?;
     let recovery_key = obtain_recovery_key(
         arguments.recovery_file.as_deref(),
         Phrase("server-add-recovery-file-file").local(),

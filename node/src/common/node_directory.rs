@@ -82,7 +82,8 @@ impl NodeDirectory {
 
     /// Returns the rows with the log's newer entries applied in memory, because the rows on disk may lag behind the log.
     pub(crate) fn rows(&self, extent: ReplayExtent) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedTail)> {
-        let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
+        let mut view = Overlay::new(&*self.state);
+        let mut next = self.state.meta().applied.map_or(0, |id| id.index + 1);
         let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.position());
         let log =
             SalvagedLog::read(&self.data.log(), mark, next, &*self.seal).context(Phrase("server-log-cannot-read"))?;

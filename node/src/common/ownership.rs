@@ -121,7 +121,8 @@ fn new_file_owner(directory: &Path) -> io::Result<u32> {
 /// # Errors
 /// See [`OwnerError`]. A path that cannot be inspected is skipped; the code that opens it reports the error.
 pub(crate) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
-    let (data, chunks) = (DataDir::new(&config.node.data_dir), config.chunk_dir());
+    let data = DataDir::new(&config.node.data_dir);
+    let chunks = config.chunk_dir();
     if geteuid().is_root() {
         let Ok(identity) = fs::metadata(data.identity()) else { return Ok(()) };
         if identity.uid() == 0 || new_file_owner(data.root()).is_ok_and(|owner| owner == identity.uid()) {

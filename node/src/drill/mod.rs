@@ -40,7 +40,8 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
-    let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
+    let mut root = Zeroizing::new([0; KEY_BYTES]);
+    let mut order = String::new();
     std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
     std::io::stdin().lock().read_line(&mut order)?;
     let order: SandboxRequest = serde_json::from_str(&order)?;
@@ -104,7 +105,8 @@ fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyh
     CopyLosses::collect(&sources, &node.replayed, &sampled)?;
     let last = rows::audit_newest(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
     let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
-    let (counts, image_bytes) = (ItemCounts::of(view)?, rows::images_head(view)?.image_bytes);
+    let counts = ItemCounts::of(view)?;
+    let image_bytes = rows::images_head(view)?.image_bytes;
     let day = if order.undoes_a_day { busiest_day(view)? } else { None };
     node.finish(runtime)?;
 
@@ -151,7 +153,8 @@ fn drop_unarchived_samples(samples: &mut Samples, view: &dyn View) {
 /// counts towards the RPO.
 fn read_backups(samples: &[BackupSample], sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
     let keyring = super::archive::arguments::keyring(sources)?;
-    let (plain, mut count) = (Plaintext::new(&keyring, view)?, 0);
+    let plain = Plaintext::new(&keyring, view)?;
+    let mut count = 0;
     for sample in samples {
         let Some(computer) = computers::rows::computer(view, &sample.computer)? else { continue };
         plain.computer_secrets(&computer)?;

@@ -63,7 +63,8 @@ pub(super) fn write(
 ) -> Result<()> {
     let now = SystemClock.now();
     let end = arguments.until.unwrap_or(now);
-    let (disk_date, mut out) = (convert::time(known_until), std::io::stdout());
+    let disk_date = convert::time(known_until);
+    let mut out = std::io::stdout();
     let scope = match arguments.since {
         None => AffectedScope::Lost { place: String::new(), until: end, keys_lost: true },
         Some(start) if start >= end => bail!(Phrase("server-period-ends-before-begins")),
@@ -82,7 +83,8 @@ pub(super) fn write(
     spreadsheets::sort_by_name(&mut patients);
 
     // The file gets its final name only when the list is complete. A temporary file is readable only by its owner.
-    let (mut file, path) = (tempfile::NamedTempFile::new_in(folder)?, folder.join(TABLE));
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    let path = folder.join(TABLE);
     file.write_all(spreadsheets::affected_patients_csv(&patients).as_bytes())
         .context(Phrase("server-file-cannot-written"))?;
     file.as_file().sync_all()?;
@@ -92,7 +94,8 @@ pub(super) fn write(
     let ages: Vec<i16> = patients.iter().filter_map(|patient| age(&patient.birth_date, day)).collect();
     let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
     let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
-    let (count, without_age) = (patients.len(), patients.len() - ages.len());
+    let count = patients.len();
+    let without_age = patients.len() - ages.len();
     writeln!(out, "{}", text!("server-affected-patients-written", count, path))?;
     writeln!(out, "{}", text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
     writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date))?;
@@ -104,7 +107,8 @@ pub(super) fn write(
 
 /// Returns the patient's main registration, with gaps filled from its duplicates, or `None` if the patient is erased or hidden.
 fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
-    let (view, mut person) = (plain.view(), None::<DemographicsContent>);
+    let view = plain.view();
+    let mut person = None::<DemographicsContent>;
     for id in rows::merged_registrations(view, patient)? {
         if is_erased_or_hidden(view, id)? {
             continue;

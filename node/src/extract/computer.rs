@@ -22,7 +22,9 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: ChunkFetcher<'_>,
         bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
     };
     let (repository, password) = (out.join("repository"), out.join("password"));
-    let (progress, mut written, mut incomplete) = (ProgressPrinter::new(), 0_u64, Vec::new());
+    let progress = ProgressPrinter::new();
+    let mut written = 0_u64;
+    let mut incomplete = Vec::new();
     for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
         let first_number = if kind == FileKind::Key { first_key_number(plain.view(), &computer)? } else { 0 };
         let mut after = None;
@@ -50,11 +52,12 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: ChunkFetcher<'_>,
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
     writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
     let (repository, password) = (repository.display(), password.display());
-    let (mut said, restic) = (std::io::stdout(), format!("restic --repo {repository} --password-file {password}"));
+    let mut said = std::io::stdout();
+    let restic = format!("restic --repo {repository} --password-file {password}");
     writeln!(said, "{}", text!("server-files-of-written", written, name, repository))?;
     for snapshot in snapshots(plain.view(), &computer, None)? {
-        let (id, time) =
-            (HEXLOWER.encode(&snapshot.id[..4]), format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default());
+        let id = HEXLOWER.encode(&snapshot.id[..4]);
+        let time = format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default();
         if snapshot.is_complete {
             writeln!(said, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
             return Ok(incomplete);

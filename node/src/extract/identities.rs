@@ -17,7 +17,8 @@ use plantao_text::text;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
-    let (view, name) = (plain.view(), typed.trim().to_lowercase());
+    let view = plain.view();
+    let name = typed.trim().to_lowercase();
     // All actors that the cluster has recorded, by id. Each has a unique name and a short name.
     let mut known: BTreeMap<ActorId, (String, String)> = BTreeMap::new();
     for person in rows::people(view)? {

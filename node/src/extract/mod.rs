@@ -76,10 +76,8 @@ impl Extract {
         let sources = self.archive.open(&self.archive.recovery_key()?, runtime)?;
         self.create_out()?;
         let scratch = tempfile::tempdir_in(&self.out)?;
-        let (state, progress) = (
-            scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?,
-            ProgressPrinter::new(),
-        );
+        let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let progress = ProgressPrinter::new();
         let on_file = |files: u64| progress.show(text!("server-rows-files-read", files));
         let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
         let mut state = Overlay::new(&state);
@@ -118,10 +116,8 @@ impl Extract {
             Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
         };
         let at = rows::audit_head(&view)?.last_time.unwrap_or_default();
-        let (mut lists, key) = (
-            ErasureLists { until_ms: at.millis(), ..ErasureLists::default() },
-            ArchiveKeys::derive_from_root(&root, node.cluster).signer().public(),
-        );
+        let mut lists = ErasureLists { until_ms: at.millis(), ..ErasureLists::default() };
+        let key = ArchiveKeys::derive_from_root(&root, node.cluster).signer().public();
         erasures::add_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
         let mut view = Overlay::new(&view);
         let (changes, erased) = privacy::erase_listed(&view, &lists.verified)?;
@@ -164,7 +160,8 @@ impl Extract {
         let computers = computer::names(&plain)?;
         let versions = if self.versions { Versions::All } else { Versions::Current };
         let walk = Extractor::new(plain, OutputFiles::create(&self.out, zone()?)?, chunks, versions);
-        let (found, mut out) = (walk.run()?, std::io::stdout());
+        let found = walk.run()?;
+        let mut out = std::io::stdout();
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
         writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;

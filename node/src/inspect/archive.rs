@@ -40,7 +40,8 @@ impl ReplayArguments {
         let (from, recovery_file, timeline) = (self.from.clone(), self.recovery_file.clone(), self.timeline.clone());
         let archive = ArchiveArguments { from, recovery_file, timeline, ..ArchiveArguments::default() };
         let sources = archive.open(&archive.recovery_key()?, runtime)?;
-        let (scratch, progress) = (tempfile::tempdir_in(scratch_directory())?, ProgressPrinter::new());
+        let scratch = tempfile::tempdir_in(scratch_directory())?;
+        let progress = ProgressPrinter::new();
         let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let replayed =
             replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
@@ -48,8 +49,8 @@ impl ReplayArguments {
         sources.revoked_certificates()?;
         let losses = CopyLosses::collect(&sources, &replayed, &scan)?;
 
-        let (counts, time) =
-            (ItemCounts::without_erased(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());
+        let counts = ItemCounts::without_erased(&state)?;
+        let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
         if output == Output::Json {
             losses.warn_of_files();
             let report = object! {

@@ -77,8 +77,8 @@ fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Opti
 }
 
 fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
-    let (runtime, place) =
-        (tokio::runtime::Builder::new_current_thread().build()?, ArchiveLocation::private(data.root())?);
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    let place = ArchiveLocation::private(data.root())?;
     match runtime.block_on(archive::verify(&place, Recheck::Content, &|_, _| ())) {
         Ok(verified) if verified.damaged.is_empty() => {
             Ok(text!("server-intact-files", files = verified.files).to_string())

@@ -68,7 +68,8 @@ impl StoredFile {
 
     /// Writes the file to the folder in memory. The file itself appears last, because programs wait for it.
     pub(super) fn put(&self, folder: &KeyFolder) -> anyhow::Result<()> {
-        let (place, of_user) = (self.place(folder), folder.0.join(self.owner.user.to_string()));
+        let place = self.place(folder);
+        let of_user = folder.0.join(self.owner.user.to_string());
         fs::create_dir_all(&of_user)?;
         fs::set_permissions(&of_user, Permissions::from_mode(0o711))?;
         lchown(&of_user, Some(self.owner.user), None)?;

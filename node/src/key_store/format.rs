@@ -113,11 +113,9 @@ impl KeyStoreContents {
 
 impl EncryptedKeyStore {
     pub(super) fn new(unlock_code: &RecoveryKey, contents: &KeyStoreContents) -> anyhow::Result<Self> {
-        let (id, seed, key) = (
-            ClusterId::from_bytes(random(&SystemEntropy)),
-            random(&SystemEntropy),
-            StorageKey::generate(&SystemEntropy),
-        );
+        let id = ClusterId::from_bytes(random(&SystemEntropy));
+        let seed = random(&SystemEntropy);
+        let key = StorageKey::generate(&SystemEntropy);
         let mut sealed = Self { id, seed, unlock_servers: Vec::new(), slots: BTreeMap::new(), frame: Vec::new() };
         sealed.wrap(&key, UnlockSecret::UnlockCode(unlock_code))?;
         sealed.wrap(&key, UnlockSecret::Memory(&contents.own_secret))?;
@@ -160,7 +158,8 @@ impl EncryptedKeyStore {
         contents: &mut KeyStoreContents,
         unlock_servers: Vec<UnlockServerAddress>,
     ) -> anyhow::Result<()> {
-        let (key, former) = (self.key(contents)?, std::mem::take(&mut contents.unlock_server_secrets));
+        let key = self.key(contents)?;
+        let former = std::mem::take(&mut contents.unlock_server_secrets);
         self.slots.retain(|node, _| !former.contains_key(&node.0));
         for &UnlockServerAddress { node, .. } in &unlock_servers {
             let secret = former.get(&node).copied().unwrap_or_else(|| random(&SystemEntropy));

@@ -26,7 +26,8 @@ pub(super) struct Issuer(CertificateAuthority);
 
 impl LockTarget<'_> {
     pub(super) fn issuer(&self) -> anyhow::Result<Issuer> {
-        let (given, question) = (self.arguments.ca.clone(), say!(self.console.lang, "install-ask-medium"));
+        let given = self.arguments.ca.clone();
+        let question = say!(self.console.lang, "install-ask-medium");
         let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
         let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path, self.own_paths()) };
         let ca = CertificateAuthority::open(&medium)?;
@@ -77,7 +78,8 @@ impl Issuer {
     }
 
     pub(super) async fn replace_all(&self, unit: &LockTarget<'_>, service: &ServiceUser) -> anyhow::Result<()> {
-        let ((cluster, own), mut new) = (self.connect(unit)?, Vec::new());
+        let (cluster, own) = self.connect(unit)?;
+        let mut new = Vec::new();
         for paths in unit.own_credentials()? {
             let key = KeyRequest::new(None)?;
             let signed = self.0.sign_request(key.request_pem(), &self.request_like(&paths)?, SystemTime::now())?;
@@ -113,7 +115,8 @@ impl Issuer {
     }
 
     fn request_like(&self, paths: &CredentialsPaths) -> anyhow::Result<Request> {
-        let (serial, file) = (Leaf::read(&paths.certificate)?.serial, paths.certificate.display());
+        let serial = Leaf::read(&paths.certificate)?.serial;
+        let file = paths.certificate.display();
         let record = self.0.list()?.into_iter().find(|record| record.serial == serial);
         Ok(Request::from_record(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
     }
@@ -123,8 +126,8 @@ impl Issuer {
     fn connect(&self, unit: &LockTarget<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
         ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
-        let (name, memory) =
-            (format!("lock-{}", node.node_id().unwrap_or_default()).parse()?, tempfile::tempdir_in("/dev/shm")?);
+        let name = format!("lock-{}", node.node_id().unwrap_or_default()).parse()?;
+        let memory = tempfile::tempdir_in("/dev/shm")?;
         let request = Request { terms: CertificateTerms::default(), ..Request::for_operator(self.0.cluster(), &name) };
         let issued = self.0.issue(&request, memory.path(), &name, SystemTime::now())?;
         let context = Context {

@@ -92,8 +92,8 @@ fn load(config_file: &Path) -> anyhow::Result<Config> {
 
 impl LockTarget<'_> {
     fn enter_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
-        let (typed, lang) =
-            (unlock_code::read(self.arguments.unlock_code_file.as_deref(), self.console)?, self.console.lang);
+        let typed = unlock_code::read(self.arguments.unlock_code_file.as_deref(), self.console)?;
+        let lang = self.console.lang;
         self.console.print_line(match key_store.try_unlock_code(&typed, now_ms(&self.config))? {
             UnlockCodeResult::Opened => say!(lang, "lock-card-opened"),
             UnlockCodeResult::Right => say!(lang, "lock-card-right"),
@@ -104,7 +104,8 @@ impl LockTarget<'_> {
     }
 
     fn add(&self, key_store: &KeyStore, file: &Path) -> anyhow::Result<()> {
-        let (file, Config { tls, node, .. }) = (std::path::absolute(file)?, &self.config);
+        let file = std::path::absolute(file)?;
+        let Config { tls, node, .. } = &self.config;
         let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let own = [&self.config_file, &tls.roots, &tls.certificate, &node.data_dir].map(PathBuf::clone);
         let own =

@@ -62,15 +62,17 @@ impl LockTarget<'_> {
 
     /// Wraps each slot under a new key. The node must be stopped.
     pub(super) fn rewrap_slots(&self, key_store: &KeyStore, identity: &NodeIdentity) -> anyhow::Result<()> {
-        let (mut open, files, data) =
-            (key_store.unlocked()?, self.slot_files()?, DataDir::new(&self.config.node.data_dir));
+        let mut open = key_store.unlocked()?;
+        let files = self.slot_files()?;
+        let data = DataDir::new(&self.config.node.data_dir);
         for file in files.iter().filter(|file| !next(file).exists()) {
             // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
             let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
             Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
         }
         open.save()?;
-        let (slots, _owner) = (&self.config.slots, OwnershipGuard::of(&data));
+        let slots = &self.config.slots;
+        let _owner = OwnershipGuard::of(&data);
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {
@@ -89,9 +91,11 @@ impl LockTarget<'_> {
             SlotSource::KeyFile(path) => SlotSource::KeyFile(next(path)),
             SlotSource::Credential(_) | SlotSource::Process => return Ok(()),
         };
-        let (old, new) = (slot_secret(&self.config, source)?, slot_secret(&self.config, &following)?);
-        let (slot, cost, &NodeIdentity { cluster, node, .. }) =
-            (file.load()?.slot, passphrase_cost(&self.config)?, identity);
+        let old = slot_secret(&self.config, source)?;
+        let new = slot_secret(&self.config, &following)?;
+        let slot = file.load()?.slot;
+        let cost = passphrase_cost(&self.config)?;
+        let &NodeIdentity { cluster, node, .. } = identity;
         let place = SlotOwner { cluster, node, serial: slot.owner().serial + 1 };
         let from = |secret: &SlotSecret| match slot.purpose() {
             SlotPurpose::Storage => Slot::wrap_storage_key(

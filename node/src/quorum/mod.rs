@@ -243,7 +243,8 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
         bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
     };
     if *confirmed != identity.cluster_name {
-        let (cluster, given) = (identity.cluster_name, confirmed.clone());
+        let cluster = identity.cluster_name;
+        let given = confirmed.clone();
         return Err(refused(RecoverError::OtherCluster { cluster, given }));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;

@@ -30,7 +30,8 @@ pub(super) struct Person {
 /// Lists the people who still have access, sorted by login.
 pub(super) fn people(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<Vec<Person>> {
     let keyring = crate::archive::arguments::keyring(sources)?;
-    let (plain, mut people) = (Plaintext::new(&keyring, view)?, Vec::new());
+    let plain = Plaintext::new(&keyring, view)?;
+    let mut people = Vec::new();
     for row in rows::people(view)?.iter().filter(|row| row.ended_at.is_none()) {
         // A name that cannot be decrypted must not stop a restore.
         let (login, name) = plain.profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
@@ -50,7 +51,8 @@ pub(super) fn find_manager(sources: &ArchiveSources, view: &dyn View, login: &st
 }
 
 pub(super) fn report(people: &[Person]) {
-    let (console, waiting) = (Console::current(), Vec::from_iter(people.iter().filter(|person| person.unconfirmed)));
+    let console = Console::current();
+    let waiting = Vec::from_iter(people.iter().filter(|person| person.unconfirmed));
     if !people.is_empty() {
         console.print_line(text!("backup-authenticators-of-then"));
     }

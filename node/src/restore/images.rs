@@ -21,7 +21,8 @@ pub(crate) fn chunk_copier<'a>(
 
 /// Counts the images with a chunk file that no source has. It reads no chunk.
 pub(super) fn count_absent(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
-    let (listed, mut count) = (sources.listed_chunks()?, 0);
+    let listed = sources.listed_chunks()?;
+    let mut count = 0;
     for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
         count += u64::from(chunks_of_image(view, &image?.1)?.iter().any(|chunk| !listed.contains(chunk)));
     }

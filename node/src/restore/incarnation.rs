@@ -150,7 +150,8 @@ impl LaterChanges {
 }
 
 fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
-    let (wanted, mut after) = ((Action::Revoke, Object::Consent(consent), 0), None);
+    let wanted = (Action::Revoke, Object::Consent(consent), 0);
+    let mut after = None;
     loop {
         let page = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
         if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
@@ -170,7 +171,8 @@ pub(super) fn begin_incarnation(
     choices: RestoreChoices<'_>,
     platform: &Platform,
 ) -> anyhow::Result<u64> {
-    let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
+    let node = identity.node;
+    let at = platform.clock.now().max(replayed.time);
     let voters = layout::effective_roles(&state)?
         .into_iter()
         .filter(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
@@ -215,7 +217,8 @@ pub(super) fn begin_incarnation(
         );
         rows.write(done.changes);
     }
-    let (changes, membership) = (rows.into_changes(), Some(offline::sole_voter_state(applied, &member)?));
+    let changes = rows.into_changes();
+    let membership = Some(offline::sole_voter_state(applied, &member)?);
     state.apply(StateBatch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
     Ok(revocations)
 }

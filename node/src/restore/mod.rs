@@ -77,7 +77,8 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mailing = if arguments.no_mail { MailChoice::End } else { MailChoice::Hold };
     let images = if arguments.images_later { ImageTiming::Later } else { ImageTiming::Now };
-    let (config, archive) = (arguments.config.load()?, &arguments.archive);
+    let config = arguments.config.load()?;
+    let archive = &arguments.archive;
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
     restore(&config, (archive, &archive.recovery_key()?), choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
@@ -95,7 +96,8 @@ pub(super) fn restore(
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = OwnershipGuard::of(&DataDir::new(&config.node.data_dir));
-    let (sources, mut scan) = (archive.open(recovery_key, runtime)?, ChunkScan::default());
+    let sources = archive.open(recovery_key, runtime)?;
+    let mut scan = ChunkScan::default();
     let node = NewNode::from_archive(config, &sources, archive.at, choices, |view| {
         if choices.images == ImageTiming::Now {
             scan = ChunkScan::all(&sources, view, &mut chunk_copier(config, &sources)?)?;
@@ -106,14 +108,17 @@ pub(super) fn restore(
     let revoked = sources.revoked_certificates()?;
     let losses = CopyLosses::collect(&sources, &node.replayed, &scan)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
-    let (counts, replayed, consents) = (ItemCounts::without_erased(&node.state)?, node.replayed, node.consents_revoked);
+    let counts = ItemCounts::without_erased(&node.state)?;
+    let replayed = node.replayed;
+    let consents = node.consents_revoked;
     let hidden = node.hidden_patients;
     let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
     let people = access::people(&sources, &node.state)?;
     let is_mail_held = plantao_node_rules::ops::backup::is_mail_held(&node.state)?;
     let identity = node.finish(runtime)?;
 
-    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout());
+    let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
+    let mut out = std::io::stdout();
     if output == Output::Json {
         losses.warn_of_files();
         let report = object! {
@@ -204,7 +209,8 @@ impl NewNode {
         choices: RestoreChoices<'_>,
         copy_chunks: impl FnOnce(&dyn View) -> anyhow::Result<Vec<ChunkId>>,
     ) -> anyhow::Result<Self> {
-        let (platform, head) = (Platform::default(), sources.newest_head());
+        let platform = Platform::default();
+        let head = sources.newest_head();
         let tls = certificates(config, &platform.clock)?;
         let node = match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == head.grant.cluster => NodeId(id),

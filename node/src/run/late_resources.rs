@@ -89,7 +89,8 @@ fn find_missing(config: &Config) -> BTreeSet<MissingResource> {
 
 /// Waits until every address and file that a start needs is available, and returns whether it had to wait. Cancel safe.
 pub(super) async fn wait_for_resources(config: &Config) -> bool {
-    let (mut logged, mut reported_at) = (BTreeSet::new(), None::<Instant>);
+    let mut logged = BTreeSet::new();
+    let mut reported_at = None::<Instant>;
     if !DataDir::new(&config.node.data_dir).identity().exists() {
         // The node was never created, or is lost. Do not wait: the start reports which command to run.
         return false;

@@ -22,7 +22,8 @@ pub(crate) struct Move {
 
 pub(crate) fn move_to(Move { address: new, config }: &Move, console: Console) -> anyhow::Result<()> {
     ensure!(!new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(), text!("server-not-address-of-server", new));
-    let (web_app, peer) = (config.config.with_file_name("web.env"), config.load()?.node.peer_address);
+    let web_app = config.config.with_file_name("web.env");
+    let peer = config.load()?.node.peer_address;
     let settings = if web_app.exists() { std::fs::read_to_string(&web_app)? } else { String::new() };
     let hosts = settings.lines().rev().find_map(|line| line.strip_prefix("PLANTAO_WEB_HOST=")).unwrap_or_default();
     let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
@@ -56,8 +57,11 @@ pub(crate) fn move_to(Move { address: new, config }: &Move, console: Console) ->
 
 /// Replaces only the address in the file, and keeps its comments, owner and mode.
 fn replace_in(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
-    let (file, is_end) = (file.canonicalize()?, |c: char| !c.is_ascii_digit() && c != '.');
-    let (text, was, next) = (std::fs::read_to_string(&file)?, file.metadata()?, file.with_extension("moved"));
+    let file = file.canonicalize()?;
+    let is_end = |c: char| !c.is_ascii_digit() && c != '.';
+    let text = std::fs::read_to_string(&file)?;
+    let was = file.metadata()?;
+    let next = file.with_extension("moved");
     let words = text.split_inclusive(is_end).map(|word| match word.trim_end_matches(is_end) {
         address if address.parse() == Ok(old) => word.replace(address, &new.to_string()),
         _ => word.to_owned(),

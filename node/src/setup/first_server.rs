@@ -79,7 +79,8 @@ pub(crate) struct Setup {
 }
 
 pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> anyhow::Result<()> {
-    let (lang, console) = (console.lang, console.with_output(arguments.output));
+    let lang = console.lang;
+    let console = console.with_output(arguments.output);
     let mut installation = arguments.installation.inspect(&arguments.config, console)?;
     let contexts = Contexts::default_path()?;
     match installation.unfinished.clone() {
@@ -273,13 +274,15 @@ fn issue_certificates(
     let files = || -> Vec<PathBuf> {
         std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
-    let (before, now) = (files(), SystemTime::now());
+    let before = files();
+    let now = SystemTime::now();
     // The drive may have changed while this command waited for an answer, and a failure removes the listed files.
     refuse_used_medium(medium, &config.node.name)?;
     installation.written.add(CA_FILES.map(|file| medium.join(file)))?;
     let ca = CertificateAuthority::create_with(cluster, medium, Some(Passphrase::new(&phrase.to_text())), now);
     installation.written.add(files().into_iter().filter(|file| !before.contains(file)))?;
-    let (ca, [key, web_app_key]) = (ca?, installation.make_keys(config)?);
+    let ca = ca?;
+    let [key, web_app_key] = installation.make_keys(config)?;
     let identity = Identity::Node { cluster: cluster.clone(), id: 1 };
     let wanted = Request { identity, names: installation.hosts.clone(), terms: CertificateTerms::leased() };
     let signed = ca.sign_request(key.request_pem(), &wanted, now)?;

@@ -143,7 +143,8 @@ impl InstallationArguments {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), ServiceUser::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), ServiceUser::of_package("plantao")?),
         };
-        let (unfinished, key_store) = (UnfinishedCommand::read(&file), KeyStore::find(&file)?);
+        let unfinished = UnfinishedCommand::read(&file);
+        let key_store = KeyStore::find(&file)?;
         let has_medium =
             self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
         let keys = match &self.keys {
@@ -151,7 +152,8 @@ impl InstallationArguments {
             None if has_medium => KEY_MEDIUM.into(),
             None => file.with_file_name("keys"),
         };
-        let (hosts, written) = (Vec::new(), UndoList::new(&file));
+        let hosts = Vec::new();
+        let written = UndoList::new(&file);
         Ok(Installation {
             arguments: self,
             settings: &config.set,
@@ -183,7 +185,8 @@ impl Installation<'_> {
     pub(super) fn clear(&mut self) -> anyhow::Result<()> {
         ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
         // The cluster may have certified the keys of a request already. A locked server loses them with its power.
-        let (file, key) = (self.request_file(), self.file.with_file_name("tls").join("node.key"));
+        let file = self.request_file();
+        let key = self.file.with_file_name("tls").join("node.key");
         ensure!(!(file.exists() && key.exists()), text!("server-request-waits", file));
         if self.draft().exists() {
             self.reserve()?;
@@ -201,7 +204,8 @@ impl Installation<'_> {
     /// Prepares for a connection from the inviting node, at the address that the operator put in the invitation. Returns the
     /// local listener for it.
     pub(super) fn expect_incoming_connection(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
-        let (first, host) = (self.arguments.port, called_at.host.parse()?);
+        let first = self.arguments.port;
+        let host = called_at.host.parse()?;
         ensure!(called_at.first == first, text!("server-invitation-for-server-with-port", first = called_at.first));
         let listener = SocketAddr::new(self.listen_ip(Some(self.arguments.host.first().unwrap_or(&host))), first + 2);
         TcpListener::bind(listener).with_context(|| text!("server-cannot-opened", address = listener))?;

@@ -114,7 +114,8 @@ impl Installation<'_> {
             found.push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
         }
         if let Some(roots) = &wanted.roots {
-            let (theirs, own) = (roots_in(&fs::read(roots)?)?, roots_in(&fs::read(&config.tls.roots)?)?);
+            let theirs = roots_in(&fs::read(roots)?)?;
+            let own = roots_in(&fs::read(&config.tls.roots)?)?;
             // During a change of the root certificate, the two files share only one root.
             if !theirs.iter().any(|root| own.contains(root)) {
                 found.push(text!("install-ca-differs", file = roots.display()));
@@ -129,7 +130,8 @@ pub(super) fn listed(differences: &[Text]) -> String {
 }
 
 fn difference(flag: &str, found: impl Display, asked: Option<impl Display>) -> Option<Text> {
-    let (found, asked) = (found.to_string(), asked?.to_string());
+    let found = found.to_string();
+    let asked = asked?.to_string();
     (found != asked).then(|| text!("install-difference", flag, found, asked))
 }
 

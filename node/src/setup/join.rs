@@ -70,8 +70,8 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let console = console.with_output(arguments.output);
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
-        let (installation, recovery_key) =
-            (arguments.installation.inspect(&arguments.config, console)?, arguments.recovery_file.as_deref());
+        let installation = arguments.installation.inspect(&arguments.config, console)?;
+        let recovery_key = arguments.recovery_file.as_deref();
         return match (invitation, &arguments.answer) {
             (Some(invitation), _) => setup::join(&invitation, installation, recovery_key, console).await,
             (None, Some(answer)) => setup::answer(answer, installation, recovery_key).await,

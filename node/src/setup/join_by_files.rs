@@ -53,7 +53,8 @@ pub(crate) async fn write_join_request(
     let RequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
         unreachable!("--request requires --name and --ca");
     };
-    let (purpose, console) = (if *off_site { ServerRole::OffSite } else { ServerRole::Unit }, installation.console);
+    let purpose = if *off_site { ServerRole::OffSite } else { ServerRole::Unit };
+    let console = installation.console;
     let roots = String::from_utf8_lossy(&read_bounded(ca, FILE_BYTES_MAX)?).into_owned();
     // Any other content would travel in the request, and the file may be a key by mistake.
     let is_ca = roots_in(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
@@ -91,7 +92,8 @@ pub(crate) async fn write_join_request(
         }
     };
     write_durably(&path::absolute(out)?, request.to_text().as_bytes())?;
-    let (code, flags) = (join_steps::code(&request), if *off_site { " --off-site" } else { "" });
+    let code = join_steps::code(&request);
+    let flags = if *off_site { " --off-site" } else { "" };
     if !changed {
         console.print_line(Phrase("install-unchanged"));
     }
@@ -123,8 +125,8 @@ fn refuse_other_values(
     config: &Config,
     wanted: &RequestedSettings<'_>,
 ) -> anyhow::Result<()> {
-    let (differences, file) =
-        (installation.differences(&installation.draft(), config, wanted)?, installation.request_file());
+    let differences = installation.differences(&installation.draft(), config, wanted)?;
+    let file = installation.request_file();
     ensure!(
         differences.is_empty(),
         text!("server-request-differs", differences = installed::listed(&differences), file)
@@ -175,7 +177,8 @@ pub(crate) async fn answer(
 
 /// Accepts only an answer that the CA of the request has signed for this server's keys, and that has not expired.
 fn check(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
-    let (key, now) = (Zeroizing::new(fs::read(&config.tls.key)?), SystemTime::now());
+    let key = Zeroizing::new(fs::read(&config.tls.key)?);
+    let now = SystemTime::now();
     ensure!(
         matches_request(answer.certificate_pem.as_bytes(), &request.request_pem),
         Phrase("server-answer-for-another-server")

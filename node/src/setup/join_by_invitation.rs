@@ -126,7 +126,8 @@ fn tls(invitation: &Invitation, installation: &mut Installation<'_>, console: Co
 }
 
 async fn tls_through(temporary_relay: &TemporaryRelay, invitation: &Invitation) -> anyhow::Result<ClientTls> {
-    let (tls, expected) = (invitation.tls()?, invitation.target().expected);
+    let tls = invitation.tls()?;
+    let expected = invitation.target().expected;
     let way = temporary_relay.tunnel_to(&tls, expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
@@ -146,7 +147,8 @@ async fn ask_for_offer(
     client: &mut JoinServiceClient<Channel>,
     invitation: &Invitation,
 ) -> anyhow::Result<ApplyResponse> {
-    let (started_at, Invitation { address, .. }) = (Instant::now(), invitation);
+    let started_at = Instant::now();
+    let Invitation { address, .. } = invitation;
     loop {
         let cause = match client.apply(ApplyRequest::default()).await {
             Ok(offer) => return Ok(offer.into_inner()),

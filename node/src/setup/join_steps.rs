@@ -109,9 +109,11 @@ async fn start_services(installation: &Installation<'_>, config: &Config) -> any
 
 /// Waits until the node has a leader's vote on its disk. An answer stays whole when an operator removes its node.
 async fn wait_for_contact(config: &Config) -> anyhow::Result<()> {
-    let (started_at, file) = (Instant::now(), DataDir::new(&config.node.data_dir).watermark());
+    let started_at = Instant::now();
+    let file = DataDir::new(&config.node.data_dir).watermark();
     while !Watermark::open(&file).is_ok_and(|watermark| watermark.position().vote.is_some()) {
-        let (name, node) = (&config.node.name, installed::identity(config)?.node.0);
+        let name = &config.node.name;
+        let node = installed::identity(config)?.node.0;
         ensure!(started_at.elapsed() < CONTACT_TIME_MAX, text!("server-cluster-does-not-call", name, node));
         sleep(Duration::from_millis(100)).await;
     }
@@ -170,8 +172,10 @@ pub(super) fn make_directory(
     phrase: Option<RecoveryKey>,
     platform: &Platform,
 ) -> anyhow::Result<Joined> {
-    let (data, entropy) = (DataDir::new(&config.node.data_dir), &*platform.entropy);
-    let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let data = DataDir::new(&config.node.data_dir);
+    let entropy = &*platform.entropy;
+    let secret = slot_secret(config, &config.slots.storage)?;
+    let cost = passphrase_cost(config)?;
     let recovery = Slot::decode(&joined.recovery_slot);
     seeds::write(&data, &joined.members)?;
     let identity =

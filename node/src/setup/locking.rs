@@ -61,7 +61,8 @@ impl LockArguments {
 
 /// Whether a key file is on another disk than the server's `own` paths.
 pub(crate) fn is_on_key_drive(file: &Path, own: [&Path; 2]) -> bool {
-    let (volume, device) = (Volume::of(file), |path: &Path| path.metadata().map(|found| found.dev()).ok());
+    let volume = Volume::of(file);
+    let device = |path: &Path| path.metadata().map(|found| found.dev()).ok();
     let is_beside = |own: &Path| device(own) == device(file) || Volume::of(own).shares_a_disk_with(&volume);
     KeyFolder::of(file).is_none() && !own.into_iter().any(is_beside)
 }
@@ -102,9 +103,11 @@ pub(crate) async fn report_unlock_servers(
 }
 
 async fn try_unlock_servers(key_store: &KeyStore, config: &Config, lang: Lang) -> anyhow::Result<String> {
-    let (started_at, client) = (Instant::now(), unlock_client(config, &key_store.read()?.seed)?);
+    let started_at = Instant::now();
+    let client = unlock_client(config, &key_store.read()?.seed)?;
     while started_at.elapsed() < UNLOCK_SERVER_TIME_MAX {
-        let (mut names, mut is_unlock_code_only) = (Vec::new(), config.lock.open_within == Some(Duration::ZERO));
+        let mut names = Vec::new();
+        let mut is_unlock_code_only = config.lock.open_within == Some(Duration::ZERO);
         for unlock_server in key_store.read()?.unlock_servers {
             match client.probe(&unlock_server).await {
                 Ok(()) => names.push(unlock_server.name),

@@ -28,7 +28,8 @@ impl Residence {
         basis: Option<Basis>,
         console: Console,
     ) -> anyhow::Result<Option<Self>> {
-        let (is_terminal, lang) = (std::io::stdin().is_terminal(), console.lang);
+        let is_terminal = std::io::stdin().is_terminal();
+        let lang = console.lang;
         if installation.country.is_none() && !is_terminal {
             return Ok(None);
         }

@@ -88,7 +88,8 @@ impl ServiceUser {
 
     /// Stops the node gracefully, and returns the lock on its directory. The node cannot start while the caller holds that lock.
     pub(crate) async fn stop(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
-        let (data, until) = (DataDir::new(&config.node.data_dir), Instant::now() + START_TIME_MAX);
+        let data = DataDir::new(&config.node.data_dir);
+        let until = Instant::now() + START_TIME_MAX;
         if is_under_systemd(file) {
             Command::new("systemctl").args(["stop", "plantaod"]).status()?;
         }
@@ -183,12 +184,14 @@ impl StartingProgram {
     fn end_of_log(&self) -> std::io::Result<Vec<u8>> {
         match self {
             Self::Unit { name, .. } => {
-                let (lines, mut journal) = (LAST_LINES.to_string(), Command::new("journalctl"));
+                let lines = LAST_LINES.to_string();
+                let mut journal = Command::new("journalctl");
                 let unit = format!("_SYSTEMD_UNIT={name}.service");
                 Ok(journal.args(["--quiet", "--output", "cat", "--lines", &lines, &unit]).output()?.stdout)
             }
             Self::Process { log, .. } => {
-                let (mut file, mut end) = (File::open(log)?, Vec::new());
+                let mut file = File::open(log)?;
+                let mut end = Vec::new();
                 file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(LAST_BYTES)))?;
                 file.take(LAST_BYTES).read_to_end(&mut end)?;
                 Ok(end)

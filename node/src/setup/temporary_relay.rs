@@ -82,7 +82,8 @@ async fn wait_for_invitation(
     lines: &mut mpsc::Receiver<String>,
     console: Console,
 ) -> Invitation {
-    let (mut told, mut reminded) = (BTreeSet::new(), Instant::now());
+    let mut told = BTreeSet::new();
+    let mut reminded = Instant::now();
     loop {
         sleep(POLL_INTERVAL).await;
         let relayed = temporary_relay.relayed_nodes();

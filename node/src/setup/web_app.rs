@@ -100,7 +100,8 @@ impl WebApp<'_> {
     pub(crate) fn credentials(&self) -> Option<CredentialsPaths> {
         let certificate =
             self.path("PLANTAO_WEB_IDENTITY").or(self.directory().map(|directory| directory.join("web.crt")))?;
-        let (key, roots) = (certificate.with_extension("key"), certificate.with_file_name("ca.crt"));
+        let key = certificate.with_extension("key");
+        let roots = certificate.with_file_name("ca.crt");
         certificate.exists().then_some(CredentialsPaths { certificate, key, roots })
     }
 

@@ -35,7 +35,8 @@ impl Call {
             grpc = grpc.max_decoding_message_size(bytes).max_encoding_message_size(bytes);
         }
         let request = envelope.map(|()| Arc::clone(&self.request));
-        let (path, codec) = (PathAndQuery::from_static(self.path), AnyCodec(self.reader));
+        let path = PathAndQuery::from_static(self.path);
+        let codec = AnyCodec(self.reader);
         Box::pin(async move {
             grpc.ready().await.map_err(|error| Status::unknown(format!("Service was not ready: {error}")))?;
             grpc.unary(request, path, codec).await

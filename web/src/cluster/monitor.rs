@@ -118,9 +118,11 @@ impl Monitor {
     }
 
     pub(crate) async fn run(mut self) {
-        let (mut follower, mut followed) = (RootFollower::new(self.credentials.clone()), Instant::now());
+        let mut follower = RootFollower::new(self.credentials.clone());
+        let mut followed = Instant::now();
         loop {
-            let (began, mut unfollowed) = (Instant::now(), None);
+            let began = Instant::now();
+            let mut unfollowed = None;
             while began.elapsed() < if self.fault.is_some() { RELOAD_UNHEARD_EVERY } else { RELOAD_EVERY } {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 self.poll().await;
@@ -247,8 +249,8 @@ impl Monitor {
         let fault = self.fault.get_or_insert(NodeOutage { since: Instant::now(), logged: None });
         if fault.since.elapsed() > SILENCE_MAX && fault.logged.is_none_or(|at| at.elapsed() >= RELOAD_EVERY) {
             fault.logged = Some(Instant::now());
-            let (node, nodes) =
-                (self.given_nodes.first().map_or("", String::as_str), self.cluster_view.borrow().nodes.clone());
+            let node = self.given_nodes.first().map_or("", String::as_str);
+            let nodes = self.cluster_view.borrow().nodes.clone();
             // A refused certificate reaches a call only as a closed connection.
             let distrust = tokio::time::timeout(ANSWER_TIME_MAX, nodes.distrust_at(node)).await.ok().flatten();
             let why = distrust.map_or_else(|| format!("{error:#}; see plantao status"), |it| reason(it).to_owned());
@@ -274,7 +276,8 @@ impl Monitor {
     }
 
     fn publish(&self, at: usize, answer: &GetConditionResponse) {
-        let (service_state, now_ms) = (service_state_at(at, answer), time::now_ms());
+        let service_state = service_state_at(at, answer);
+        let now_ms = time::now_ms();
         self.cluster_view.send_if_modified(|cluster_view| {
             let is_new = cluster_view.service_state != service_state;
             if is_new {

@@ -24,7 +24,8 @@ type EnvChanges = BTreeMap<String, Option<String>>;
 
 /// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
-    let (start_check, changes) = (StartCheck::default(), watch::Sender::default());
+    let start_check = StartCheck::default();
+    let changes = watch::Sender::default();
     tokio::select! {
         () = check_starts(&start_check, changes.subscribe()) => {}
         () = report(app, &start_check, &changes) => {}
@@ -43,10 +44,12 @@ async fn check_starts(start_check: &StartCheck, mut changes: watch::Receiver<Env
 }
 
 async fn report(app: &App, start_check: &StartCheck, changes: &watch::Sender<EnvChanges>) {
-    let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
+    let mut delivered = Vec::new();
+    let mut obstacle = None::<Text>;
     loop {
         sleep(REPORT_EVERY).await;
-        let (node, log) = (app.cluster_view.borrow().own_node.clone(), recent_log::last(LINES_SENT_MAX));
+        let node = app.cluster_view.borrow().own_node.clone();
+        let log = recent_log::last(LINES_SENT_MAX);
         let report = ReportProcessRequest {
             page: app.options.origin("").trim_start_matches("https://").to_owned(),
             run: program::run_id(),

@@ -57,7 +57,8 @@ impl AccessControl {
         token: &str,
         base: String,
     ) -> Result<(Program, QueuePermits), Issue> {
-        let (client, digest) = (nodes.with_token(token).ok_or_else(Issue::no_token)?, sha256_of(token.as_bytes()));
+        let client = nodes.with_token(token).ok_or_else(Issue::no_token)?;
+        let digest = sha256_of(token.as_bytes());
         let remembered = self.known().get(&digest).cloned();
         let mut known = match remembered {
             Some(known) => known,

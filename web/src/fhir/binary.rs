@@ -26,7 +26,8 @@ pub(super) async fn download(
     head: &Parts,
     permit: impl Send + 'static,
 ) -> Result<Response, Issue> {
-    let (id, query) = (id.parse::<Id>().map_err(|_| Issue::not_found())?, head.uri.query().unwrap_or_default());
+    let id = id.parse::<Id>().map_err(|_| Issue::not_found())?;
+    let query = head.uri.query().unwrap_or_default();
     Query::parse(query)?.allow(&[])?;
     let request = v1::ReadImageRequest {
         read: Some(LINEARIZABLE),
@@ -45,8 +46,8 @@ pub(super) async fn download(
         read_range(client.clone(), v1::ReadImageRequest { offset, ..request.clone() })
     });
     let once = |bytes: Bytes| stream::iter([Ok(bytes)]);
-    let (ranges, media_type) =
-        (once(first).chain(rest.map_ok(|(_, bytes)| bytes)), served::content_type(&file.image.unwrap_or_default()));
+    let ranges = once(first).chain(rest.map_ok(|(_, bytes)| bytes));
+    let media_type = served::content_type(&file.image.unwrap_or_default());
     if !header(head, "accept").contains("fhir") && !query.contains("_format") {
         let headers = [
             ("content-type", media_type),

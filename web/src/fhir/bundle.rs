@@ -50,7 +50,9 @@ fn interaction(program: &Program, entry: Members) -> Result<Interaction, Issue> 
 }
 
 async fn batch(program: &Program, entries: Vec<Members>) -> Vec<String> {
-    let (mut answers, mut bytes, mut is_cluster_lost) = (Vec::new(), 0, false);
+    let mut answers = Vec::new();
+    let mut bytes = 0;
+    let mut is_cluster_lost = false;
     for entry in entries {
         let is_full = bytes > ANSWER_BYTES_MAX;
         let answer = match interaction(program, entry) {

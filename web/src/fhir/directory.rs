@@ -40,7 +40,9 @@ pub(super) async fn read(program: &Program, kind: LabelKind, id: Id) -> Result<R
 
 /// A program of one unit lists only that unit's entries. It can read others by id, as its bookings may name a guest professional.
 pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query: &Query) -> Result<SearchPage, Issue> {
-    let (id, words, page) = (query.id("_id", name, Some(kind))?, fold(&query.text("name")?), query.page()?);
+    let id = query.id("_id", name, Some(kind))?;
+    let words = fold(&query.text("name")?);
+    let page = query.page()?;
     let mut found = all(program, kind).await?;
     found.retain(|one| if id.is_empty() { program.unit().is_none_or(|own| own == one.unit) } else { one.id == id });
     found.retain(|one| words.split_whitespace().all(|word| one.name.split(' ').any(|part| part.starts_with(word))));
@@ -55,7 +57,8 @@ pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query
 
 /// Returns all entries of this kind, in the order of their ids.
 async fn all(program: &Program, kind: LabelKind) -> Result<Vec<DirectoryResource>, Issue> {
-    let (client, read) = (&program.client, Some(LINEARIZABLE));
+    let client = &program.client;
+    let read = Some(LINEARIZABLE);
     let unit = |one: v1::Unit| {
         let resource = plantao_fhir::organization(&id_text(&one.id), &one.name, &one.document);
         let zone = program.context.zones.iter().find(|zone| zone.unit_id == one.id);

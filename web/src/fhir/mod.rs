@@ -110,10 +110,8 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
         )
         .await;
     }
-    let (is_form, mut query) = (
-        head.method == Method::POST && path.ends_with("/_search"),
-        head.uri.query().unwrap_or_default().as_bytes().to_vec(),
-    );
+    let is_form = head.method == Method::POST && path.ends_with("/_search");
+    let mut query = head.uri.query().unwrap_or_default().as_bytes().to_vec();
     check_formats(head, if is_form { "application/x-www-form-urlencoded" } else { "json" })?;
     query.push(b'&');
     if is_form && !read_up_to(body, &mut query, FORM_BYTES_MAX).await? {
@@ -162,7 +160,8 @@ fn credentials<'a>(head: &'a Parts, scheme: &str) -> Option<&'a str> {
 }
 
 fn check_formats(head: &Parts, expected: &str) -> Result<(), Issue> {
-    let (accepted, sent) = (header(head, "accept"), header(head, "content-type").to_ascii_lowercase());
+    let accepted = header(head, "accept");
+    let sent = header(head, "content-type").to_ascii_lowercase();
     if accepted.contains("xml") && !accepted.contains("json") && !accepted.contains('*') {
         return Err(Issue::new(406, "this server writes only JSON", "accept application/fhir+json"));
     }

@@ -93,7 +93,8 @@ impl Query {
     /// Parses `SYSTEM|VALUE,VALUE`, where a backslash escapes the next character.
     pub(super) fn tokens(&self, name: &str) -> Vec<v1::SearchToken> {
         let Some(mut rest) = self.get(name).map(str::chars) else { return Vec::new() };
-        let (mut all, mut token) = (Vec::new(), v1::SearchToken::default());
+        let mut all = Vec::new();
+        let mut token = v1::SearchToken::default();
         while let Some(next) = rest.next() {
             match next {
                 '\\' => token.value.extend(rest.next()),

@@ -70,7 +70,8 @@ impl Route {
 
 impl Interaction {
     pub(super) fn new(method: &str, path: &str, query: &str) -> Result<Self, Issue> {
-        let (route, query) = (Route::of(method, path)?, Query::parse(query)?);
+        let route = Route::of(method, path)?;
+        let query = Query::parse(query)?;
         if matches!(route, Route::Read(..) | Route::Bundle) {
             query.allow(&[])?;
         }

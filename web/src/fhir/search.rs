@@ -48,7 +48,8 @@ pub(super) async fn history(program: &Program, query: &Query) -> Result<Reply, I
     let found = select(program, Selection::Changes(v1::ChangeSelection { since_ms }), query).await?;
     let entries = found.resources.iter().map(|(path, resource)| {
         let (method, status) = if resource.is_empty() { ("DELETE", "204") } else { ("PUT", "200") };
-        let (address, request) = (format!("{}/{path}", program.base), json!({ "method": method, "url": path }));
+        let address = format!("{}/{path}", program.base);
+        let request = json!({ "method": method, "url": path });
         entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
     });
     found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
@@ -96,7 +97,8 @@ fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
 }
 
 fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issue> {
-    let (patient_id, identifiers) = (query.patient()?, query.tokens("identifier"));
+    let patient_id = query.patient()?;
+    let identifiers = query.tokens("identifier");
     if patient_id.is_empty() && (kind != "DocumentReference" || identifiers.is_empty()) {
         return Err(Issue::new(400, "this search names no chart", "add patient=ID"));
     }

@@ -74,7 +74,8 @@ pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: 
         }
         return;
     }
-    let (id, worker) = (sha256_of(cookie.as_bytes()), BrowserId::of(request_headers));
+    let id = sha256_of(cookie.as_bytes());
+    let worker = BrowserId::of(request_headers);
     let reached = worker.filter(|_| {
         reaches_gateway(request_headers)
             && request_headers.get("plantao-reached-mark") == app.gateway.configuration_id().as_ref()
@@ -94,7 +95,8 @@ pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: 
 }
 
 fn is_due(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, grace: Duration) -> bool {
-    let (now, is_ready) = (Instant::now(), !note.browser.is_empty());
+    let now = Instant::now();
+    let is_ready = !note.browser.is_empty();
     if !devices.contains_key(&id) {
         devices.retain(|_, device| now - device.seen_at < REPORT_INTERVAL);
         if devices.len() >= DEVICES_MAX {

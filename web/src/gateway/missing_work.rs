@@ -59,7 +59,8 @@ impl WorkTracker {
 
 impl LastServerReport {
     pub(crate) fn of(request_headers: &HeaderMap) -> Self {
-        let (waiting, now_ms) = (parse_header(request_headers, WAITING_HEADER).unwrap_or(0), time::now_ms());
+        let waiting = parse_header(request_headers, WAITING_HEADER).unwrap_or(0);
+        let now_ms = time::now_ms();
         let at_ms =
             parse_header(request_headers, "plantao-heard-ago").map_or(0, |ms| now_ms.saturating_sub_unsigned(ms));
         Self { at_ms, waiting, saw_stop: parse_header(request_headers, "plantao-saw-stop") == Some(1) }
@@ -105,7 +106,8 @@ impl Gateway {
     }
 
     pub(crate) fn work_elsewhere(&self, cluster_view: &ClusterView) -> Option<MissingWork> {
-        let (is_open, known) = (self.is_enabled() != Some(false), self.state());
+        let is_open = self.is_enabled() != Some(false);
+        let known = self.state();
         match cluster_view.service_state {
             ServiceState::Works | ServiceState::DisksFull | ServiceState::Down => None,
             _ if known.work.saved_elsewhere_ms > cluster_view.data_ms => Some(MissingWork::Certainly),

@@ -119,9 +119,11 @@ pub(crate) fn parse_header<T: std::str::FromStr>(headers: &HeaderMap, name: &str
 
 /// Reports to the node every second, and publishes the settings of the gateway that the node returns. Never returns.
 pub(crate) async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
-    let (mut cluster_views, mut revision) = (app.cluster_view.clone(), 0);
+    let mut cluster_views = app.cluster_view.clone();
+    let mut revision = 0;
     loop {
-        let (cluster_view, began) = (cluster_views.borrow().clone(), Instant::now());
+        let cluster_view = cluster_views.borrow().clone();
+        let began = Instant::now();
         let service = app.gateway.service(&cluster_view);
         app.gateway.state().work.follow(cluster_view.service_state);
         let request = ReportPageRequest {

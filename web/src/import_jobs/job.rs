@@ -92,7 +92,8 @@ impl ImportJob {
         rows: Vec<(u32, String)>,
         permit: OwnedSemaphorePermit,
     ) -> Result<Vec<u8>, Problem> {
-        let (file, choices) = (self.file.clone(), self.state().choices);
+        let file = self.file.clone();
+        let choices = self.state().choices;
         let earlier = work::stored_corrections(client, &choices).await?;
         let writing = tokio::task::spawn_blocking(move || {
             let _permit = permit;
@@ -127,7 +128,8 @@ impl ImportJob {
         if !is_begun {
             return;
         }
-        let (run, runtime) = (JobRun { job: Arc::clone(self), revision: seen_revision + 1 }, Handle::current());
+        let run = JobRun { job: Arc::clone(self), revision: seen_revision + 1 };
+        let runtime = Handle::current();
         let thread = std::thread::Builder::new().name("import".to_owned());
         if let Err(error) = thread.spawn(move || runtime.block_on(run.work(work))) {
             crate::log(format_args!("warning: an import cannot start: {error}"));

@@ -63,7 +63,8 @@ impl ImportWork {
         on_progress: OnProgress<'_>,
     ) -> Result<ImportReport, Problem> {
         let counts = Phase::ALL.map(|phase| (phase, export.count(phase)));
-        let (total, since) = (counts.iter().map(|(_, count)| count).sum(), Instant::now());
+        let total = counts.iter().map(|(_, count)| count).sum();
+        let since = Instant::now();
         let report_progress = |progress: plantao_import::ImportProgress| {
             let before: u64 = counts.iter().filter(|(phase, _)| *phase < progress.phase).map(|(_, count)| count).sum();
             on_progress(step, JobProgress::Rows { done: (before + progress.done).min(total), total, since });

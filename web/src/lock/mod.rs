@@ -67,7 +67,8 @@ pub(crate) enum Scheme {
 
 impl ServerLock {
     pub(crate) fn new(options: Arc<Options>) -> Arc<Self> {
-        let (phase, permit) = (watch::Sender::new(LockPhase::Unlocked), Arc::new(Semaphore::new(1)));
+        let phase = watch::Sender::new(LockPhase::Unlocked);
+        let permit = Arc::new(Semaphore::new(1));
         let lock = Self { options, phase, pages: OnceLock::new(), attempts: PasswordAttempts::default(), permit };
         if lock.folder_without_key().is_some() {
             lock.phase.send_replace(LockPhase::Locked(None));
@@ -119,7 +120,8 @@ impl ServerLock {
 
     /// Returns a listener's router. It checks the phase on each request, because a browser's connection outlasts the unlocking.
     pub(crate) fn router(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
-        let (lock, locked) = (Arc::clone(self), self.locked_routes(scheme, root_pem));
+        let lock = Arc::clone(self);
+        let locked = self.locked_routes(scheme, root_pem);
         Router::new().fallback(async move |request: Request| {
             let Ok(response) =
                 lock.pages.get().map_or(locked, |pages| pages[scheme as usize].clone()).oneshot(request).await;

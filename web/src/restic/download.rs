@@ -35,7 +35,8 @@ impl Repository {
         let mut separator = "";
         let entries = stream::iter([Ok(first.files)]).chain(further).map_ok(move |files| {
             let entry = |file: &v1::ListedRepositoryFile| {
-                let (before, name) = (std::mem::replace(&mut separator, ","), HEXLOWER.encode(&file.name));
+                let before = std::mem::replace(&mut separator, ",");
+                let name = HEXLOWER.encode(&file.name);
                 match has_sizes {
                     true => format!(r#"{before}{{"name":"{name}","size":{}}}"#, file.bytes),
                     false => format!(r#"{before}"{name}""#),
@@ -69,7 +70,8 @@ impl Repository {
             between => between.within(u64::MAX),
         };
         let first = self.clone().read(file.clone(), wanted.start, wanted.end - wanted.start).await?;
-        let (start, end) = (wanted.start, wanted.end.min(first.bytes));
+        let start = wanted.start;
+        let end = wanted.end.min(first.bytes);
         if start >= end {
             return Err(Refusal::PAST_THE_END);
         }

@@ -47,7 +47,8 @@ struct Repository {
 }
 
 async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
-    let (peer, headers) = (request.extensions().get::<Peer>().copied(), request.headers().clone());
+    let peer = request.extensions().get::<Peer>().copied();
+    let headers = request.headers().clone();
     let mut response = match peer {
         Some(peer) if app.restic_attempts.has_one_left(peer, &headers, Instant::now()) => {
             let response = answer(&app, request).await.unwrap_or_else(Refusal::into_response);

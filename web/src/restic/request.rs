@@ -92,7 +92,8 @@ impl RequestedRange {
             ("", last) => Some(Self::Last(last.parse().ok()?)),
             (first, "") => Some(Self::Between(first.parse().ok()?, u64::MAX)),
             (first, last) => {
-                let (first, last) = (first.parse().ok()?, last.parse::<u64>().ok()?);
+                let first = first.parse().ok()?;
+                let last = last.parse::<u64>().ok()?;
                 (first <= last).then(|| Self::Between(first, last.saturating_add(1)))
             }
         }

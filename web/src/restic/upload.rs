@@ -75,7 +75,9 @@ async fn drain_then_refuse(body: Body, refusal: Refusal) -> Refusal {
 
 /// Reads the body in pieces. Returns `None` unless the body has exactly `missing` bytes.
 async fn pieces(body: Body, mut missing: usize) -> Option<Vec<Bytes>> {
-    let (mut frames, mut pieces, mut piece) = (body.into_data_stream(), Vec::new(), Vec::new());
+    let mut frames = body.into_data_stream();
+    let mut pieces = Vec::new();
+    let mut piece = Vec::new();
     while let Some(frame) = timeout(SILENCE_MAX, frames.next()).await.ok()? {
         let mut frame = frame.ok().filter(|frame| frame.len() <= missing)?;
         while !frame.is_empty() {

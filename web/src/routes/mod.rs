@@ -40,7 +40,8 @@ pub(crate) fn http(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
 
 /// Redirects a known browser's HTTP bookmark to HTTPS, cached for 30 days, because no service worker runs over plain HTTP.
 async fn redirect_bookmark(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
-    let (headers, mark) = (request.headers(), known_browser_mark(&app.options));
+    let headers = request.headers();
+    let mark = known_browser_mark(&app.options);
     let is_known =
         headers.get_all("cookie").iter().filter_map(|line| line.to_str().ok()).any(|line| line.contains(&mark));
     if request.uri().path() != "/" || !is_known || app.gateway.is_enabled() != Some(true) {

@@ -85,7 +85,8 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     }
     let mut response = next.run(request).await;
     let Some(request_headers) = request_headers else { return response };
-    let (cluster_view, headers) = (app.cluster_view.borrow().clone(), response.headers_mut());
+    let cluster_view = app.cluster_view.borrow().clone();
+    let headers = response.headers_mut();
     let service = app.gateway.service(&cluster_view);
     headers.insert("plantao-desk", HeaderValue::from_static(header_value(service)));
     // Only this unit's own node knows how many changes wait in its outbox.
@@ -175,7 +176,8 @@ fn register_browser(app: &Arc<App>, mark: [u8; 32], browser: BrowserId, ticket: 
     app.unlocked_sessions.set_reported_for(ticket, Some(mark));
     let request =
         NoteBrowserRequest { browser: browser.id(), token: unlocked.token, kind: browser::kind(request_headers) };
-    let (app, ticket) = (Arc::clone(app), ticket.to_owned());
+    let app = Arc::clone(app);
+    let ticket = ticket.to_owned();
     tokio::spawn(async move {
         let node = own_node(&app.cluster_view.borrow(), NOTE_TIME_MAX);
         if node.note_browser(request).await.is_err() {

@@ -31,7 +31,8 @@ pub(crate) fn set_cookie_header(options: &Options, cookie: Cookie, value: &str, 
 
 /// Returns the cookie's value, or an empty string if the request lacks the cookie.
 pub(crate) fn read_cookie<'a>(headers: &'a HeaderMap, options: &Options, cookie: Cookie) -> &'a str {
-    let (start, lines) = (cookie_prefix(options, cookie), headers.get_all("cookie").into_iter());
+    let start = cookie_prefix(options, cookie);
+    let lines = headers.get_all("cookie").into_iter();
     lines
         .filter_map(|line| line.to_str().ok())
         .flat_map(|line| line.split("; "))

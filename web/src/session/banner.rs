@@ -74,8 +74,11 @@ impl Banner {
     pub(crate) fn of(http: &BrowserRequest, req: Option<&StaffRequest>) -> Self {
         let dormant = Notice::dormant(&http.cluster_view.contact);
         let Some(req) = req else { return Self { shown: Vec::new(), dormant } };
-        let (cluster_view, zone, now_ms) = (&http.cluster_view, &req.zone, time::now_ms());
-        let (mut shown, elsewhere) = (Vec::new(), gaps::work_elsewhere(req));
+        let cluster_view = &http.cluster_view;
+        let zone = &req.zone;
+        let now_ms = time::now_ms();
+        let mut shown = Vec::new();
+        let elsewhere = gaps::work_elsewhere(req);
         // After the server was off, the node's cause may mislead: the internet link may have worked for most of that time.
         let cause = if elsewhere.is_some() { "Sem contato com a rede" } else { cluster_view.cause() };
         match (req.service_state(), http.gateway_client(), cluster_view.outbox_of(&req.unit.id)) {
@@ -256,7 +259,8 @@ impl Notice {
     }
 
     fn provisional_ends(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
-        let ((end_ms, title), link) = (deadline_of(outbox), extension_link(outbox).filter(|_| outbox.full_ms == 0));
+        let (end_ms, title) = deadline_of(outbox);
+        let link = extension_link(outbox).filter(|_| outbox.full_ms == 0);
         (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self {
             link,
             ..Self::new(NoticeTopic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI.")
@@ -265,7 +269,8 @@ impl Notice {
 
     /// `pending` counts the items that this person can resolve.
     fn outage_ended(outbox: &OutboxCondition, pending: u32, zone: &Zone, now_ms: i64) -> Option<Self> {
-        let (waiting, confirmed) = (crate::cluster::view::waiting_count(outbox), outbox.confirmed);
+        let waiting = crate::cluster::view::waiting_count(outbox);
+        let confirmed = outbox.confirmed;
         let total = confirmed.saturating_add(outbox.held);
         let title = match outbox.back_ms {
             0 => "A conexão voltou.".to_owned(),

@@ -42,8 +42,8 @@ impl FromRequest<Arc<App>> for BrowserRequest {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
-        let (peer, mut cluster_view) =
-            (*head.extensions.get().ok_or_else(Problem::denied)?, app.cluster_view.borrow().clone());
+        let peer = *head.extensions.get().ok_or_else(Problem::denied)?;
+        let mut cluster_view = app.cluster_view.borrow().clone();
         cluster_view.nodes = cluster_view.nodes.for_new_task();
         let mut http = Self {
             fields: FormFields::parse(b"", ""),

@@ -183,8 +183,8 @@ impl StaffRequest {
 
     /// Returns a client for an import into `unit`. It never writes provisionally, and reaches all units if the person's roles do.
     pub(crate) fn import_client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
-        let (cluster_view, unit) =
-            (&self.http.cluster_view, if self.person.unit_ids.is_empty() { "" } else { &unit.slug });
+        let cluster_view = &self.http.cluster_view;
+        let unit = if self.person.unit_ids.is_empty() { "" } else { &unit.slug };
         cluster_view.nodes.spread(cluster_view.serving_node).acting_for(&Acting::Session { token: &self.token, unit })
     }
 

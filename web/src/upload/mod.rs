@@ -155,7 +155,8 @@ impl UploadedFile {
     /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
     /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
     pub(crate) async fn check(&self, req: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
-        let (_permit, source) = (acquire_permit(req).await?, Arc::clone(&self.source));
+        let _permit = acquire_permit(req).await?;
+        let source = Arc::clone(&self.source);
         let read = move || -> Result<_, PutError> {
             let head =
                 source.read(0, source.bytes().min(images::HEAD_BYTES as u64) as usize).map_err(SourceError::from)?;
@@ -189,7 +190,8 @@ impl UploadedFile {
 
     /// Returns when the camera or the device created the file. A time without a zone is read in the unit's time zone.
     pub(crate) async fn taken_ms(&self, req: &StaffRequest) -> Result<Option<i64>, Problem> {
-        let (_permit, source) = (acquire_permit(req).await?, Arc::clone(&self.source));
+        let _permit = acquire_permit(req).await?;
+        let source = Arc::clone(&self.source);
         Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
             Some(Moment::Instant(ms)) => Some(ms),
             Some(Moment::Local(shown)) => req.zone.instant(shown.date(), shown.time()).ok(),

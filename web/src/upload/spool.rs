@@ -34,7 +34,8 @@ impl Spool {
     /// Only the last block may be shorter than [`BLOCK_BYTES`]. Blocks the thread.
     pub(super) fn append(&mut self, mut block: Vec<u8>) -> io::Result<()> {
         assert!(self.bytes.is_multiple_of(BLOCK_BYTES as u64), "a block after the last one would use its nonce again");
-        let (number, length) = (self.bytes / BLOCK_BYTES as u64, block.len() as u64);
+        let number = self.bytes / BLOCK_BYTES as u64;
+        let length = block.len() as u64;
         let tag = self.key.seal_in_place_separate_tag(nonce(number), Aad::empty(), &mut block).map_err(broken)?;
         self.file.write_all_at(&block, number * STORED_BLOCK_BYTES)?;
         self.file.write_all_at(tag.as_ref(), number * STORED_BLOCK_BYTES + length)?;

@@ -40,7 +40,8 @@ pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Resul
 }
 
 async fn measure_after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalCluster, Value)> {
-    let ((mut cluster, _), began) = (create_cluster(workspace, "aged").await?, Instant::now());
+    let (mut cluster, _) = create_cluster(workspace, "aged").await?;
+    let began = Instant::now();
     let patients = visits / VISITS_OF_PATIENT;
     try_join_all(
         (0..CLIENTS).map(|booking_client| work(&cluster, (booking_client..patients).step_by(CLIENTS as usize))),

@@ -94,7 +94,8 @@ impl ClinicSize {
         })?;
         if self.bookings > 0 {
             write("appointments", self.bookings, &|n| {
-                let (column, slot) = (n % COLUMNS, i64::from(n / COLUMNS));
+                let column = n % COLUMNS;
+                let slot = i64::from(n / COLUMNS);
                 let start = FIRST_MS + slot / 20 * DAY_MS + slot % 20 * HALF_HOUR_MS;
                 let actors = [
                     patient(n % self.patients),

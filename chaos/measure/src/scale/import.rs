@@ -21,7 +21,9 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
     let files = workspace.directory.join("import-files");
     ClinicSize { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
     print_line(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
-    let (mut theirs, mut ours, mut disk) = (Vec::new(), Vec::new(), Value::Null);
+    let mut theirs = Vec::new();
+    let mut ours = Vec::new();
+    let mut disk = Value::Null;
     for run in 1..=runs {
         let loaded = postgres::load(&files).await?;
         let (cluster, operator) = create_cluster(workspace, "import").await?;

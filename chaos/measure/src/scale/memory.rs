@@ -66,7 +66,8 @@ async fn phase(
     cluster: &mut LocalCluster,
     work: impl AsyncFnOnce(&mut LocalCluster) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
-    let (began, fall) = (Instant::now(), cluster.next_crash());
+    let began = Instant::now();
+    let fall = cluster.next_crash();
     let working = Box::pin(async {
         work(cluster).await?;
         settle(cluster).await
@@ -76,7 +77,8 @@ async fn phase(
         at = fall => bail!("{name}: node {} has ended", at + 1),
     }
     let peaks = cluster.nodes().iter().map(|node| Ok((node.name().to_owned(), json!(resident_peak(node)? >> 20))));
-    let (peaks, seconds) = (Value::from(peaks.collect::<anyhow::Result<Map<_, _>>>()?), began.elapsed().as_secs());
+    let peaks = Value::from(peaks.collect::<anyhow::Result<Map<_, _>>>()?);
+    let seconds = began.elapsed().as_secs();
     print_line(&format!("  {name}: {seconds} s; peaks in MiB: {peaks}"));
     Ok(json!({ "seconds": seconds, "peak_mebibytes": peaks }))
 }

@@ -98,7 +98,8 @@ pub fn run(arguments: &Scale) -> CommandRun<'_> {
 
 async fn measure(arguments: &Scale, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     std::fs::create_dir_all(&workspace.directory)?;
-    let (runs, mut figures) = (usize::from(arguments.runs), Map::from_iter([("schema_version".to_owned(), json!(1))]));
+    let runs = usize::from(arguments.runs);
+    let mut figures = Map::from_iter([("schema_version".to_owned(), json!(1))]);
     for part in &arguments.only {
         let (name, found) = match part {
             Part::Aged => ("aged", Box::pin(aged::measure(workspace, arguments.visits)).await?),
@@ -120,7 +121,8 @@ async fn measure(arguments: &Scale, workspace: &Workspace) -> anyhow::Result<Exi
 }
 
 async fn etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
-    let (file, mut compare) = (workspace.directory.join("etcd.json"), Command::new(std::env::current_exe()?));
+    let file = workspace.directory.join("etcd.json");
+    let mut compare = Command::new(std::env::current_exe()?);
     compare.args(["compare", "--clients", "1,64", "--runs", &runs.to_string(), "--json"]).arg(&file);
     compare.arg("--program").arg(&workspace.program).arg("--dir").arg(workspace.directory.join("etcd"));
     compare.kill_on_drop(true).status().await?;

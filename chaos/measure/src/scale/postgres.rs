@@ -69,7 +69,8 @@ pub(super) async fn load(clinic: &Path) -> anyhow::Result<LoadResult> {
         .sql(&["alter system set synchronous_standby_names = 'ANY 1 (*)'", "select pg_reload_conf()", TABLES])
         .await?;
     let size = async || anyhow::Ok(servers.sql(&["select pg_database_size('postgres')"]).await?.trim().parse::<f64>()?);
-    let (before, began) = (size().await?, Instant::now());
+    let before = size().await?;
+    let began = Instant::now();
     servers.sql(&LOAD).await?;
     let seconds = began.elapsed().as_secs_f64();
     Ok(LoadResult { seconds, mebibytes: (size().await? - before) / f64::from(1 << 20) })
@@ -78,7 +79,8 @@ pub(super) async fn load(clinic: &Path) -> anyhow::Result<LoadResult> {
 impl Servers {
     /// PostgreSQL refuses to run as root.
     fn command(&self, program: &str, arguments: &[&str]) -> std::process::Command {
-        let (program, is_root) = (self.programs.join(program), rustix::process::geteuid().is_root());
+        let program = self.programs.join(program);
+        let is_root = rustix::process::geteuid().is_root();
         let mut command = std::process::Command::new(if is_root { Path::new("runuser") } else { &program });
         if is_root {
             command.args(["-u", "postgres", "--"]).arg(&program);

@@ -62,7 +62,8 @@ pub(super) async fn measure(
     for _ in 0..runs {
         cluster.kill_all().await?;
         std::fs::remove_dir_all(cluster.nodes()[0].data_dir())?;
-        let (began, mut restore) = (Instant::now(), Command::new(&workspace.program));
+        let began = Instant::now();
+        let mut restore = Command::new(&workspace.program);
         restore.arg("restore").arg("--config").arg(cluster.nodes()[0].config()).arg("--from").arg(&disk);
         restore.arg("--recovery-file").arg(cluster.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
         output_of(&mut restore).await?;
@@ -97,7 +98,8 @@ async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
         warmup: Duration::ZERO,
         ..BenchOptions::new(BenchKind::ImagePut)
     };
-    let (client, mut stored) = (cluster.connect(&ConnectOptions::default())?, 0);
+    let client = cluster.connect(&ConnectOptions::default())?;
+    let mut stored = 0;
     while stored < bytes {
         stored += bench::run(&client, &options).await?.ops * options.image_bytes as u64;
     }
@@ -107,9 +109,8 @@ async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
 /// Waits for the nodes to archive a snapshot, as they would in the night after an import. After a timeout the restore takes
 /// longer, and the printed age shows why.
 async fn wait_for_snapshots(cluster: &LocalCluster) {
-    let (began, is_old) = (Instant::now(), |node: &Node| {
-        SnapshotAge::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES)
-    });
+    let began = Instant::now();
+    let is_old = |node: &Node| SnapshotAge::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES);
     while cluster.nodes().iter().any(is_old) && began.elapsed() < SNAPSHOTS_WAIT_MAX {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }

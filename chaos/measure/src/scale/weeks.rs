@@ -32,14 +32,16 @@ pub(super) async fn simulate_weeks(
     work: impl AsyncFn(BookingClient) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
     let library = clocks::library().context("the four weeks need Debian's libfaketime")?;
-    let (clock, unit) = (cluster.directory().join("clock"), cluster.nodes()[0].data_dir().to_owned());
+    let clock = cluster.directory().join("clock");
+    let unit = cluster.nodes()[0].data_dir().to_owned();
     for at in 0..cluster.nodes().len() {
         cluster.set_wrapper(at, clocks::command_prefix(library, &clock))?;
     }
     // Restores the default interval of Raft snapshots. Drills are off, because a drill keeps a second copy on disk for a while.
     cluster.set_settings(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let archive = unit.join("archive");
-    let (mut known, mut uploaded_bytes) = (files(&archive), 0);
+    let mut known = files(&archive);
+    let mut uploaded_bytes = 0;
     // These files are left out of the disk usage: a ten-year-old cluster would have pruned the entries that filled it.
     let is_entries = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("log"));
     let filling = Vec::from_iter(known.keys().filter(|path| is_entries(path)).cloned());
@@ -54,7 +56,8 @@ pub(super) async fn simulate_weeks(
         uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
         known = files;
     }
-    let (data, upload) = (DataDir::new(&unit), uploaded_bytes as f64 / f64::from(1 << 20));
+    let data = DataDir::new(&unit);
+    let upload = uploaded_bytes as f64 / f64::from(1 << 20);
     let disk = [data.state(), data.snapshots(), archive].iter().map(|part| mebibytes(part)).sum::<f64>()
         - filling.iter().map(|path| mebibytes(path)).sum::<f64>();
     print_line(&format!("  in four weeks, the archive gets {upload:.1} MiB of new files"));
@@ -64,7 +67,9 @@ pub(super) async fn simulate_weeks(
 
 /// Returns a client that dates its requests with the simulated `day`.
 fn connect_on(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
-    let (context, options, floor) = (cluster.context("sistema"), ConnectOptions::default(), TimeFloor::default());
+    let context = cluster.context("sistema");
+    let options = ConnectOptions::default();
+    let floor = TimeFloor::default();
     floor.set(Some(SystemTime::now() + Duration::from_millis((day * DAY_MS).unsigned_abs())));
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let tls =
@@ -74,7 +79,8 @@ fn connect_on(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
 
 /// Waits until the archive has changed and then stopped changing.
 async fn wait_for_archive(archive: &Path, before: &Files) -> anyhow::Result<Files> {
-    let (began, mut last) = (Instant::now(), before.clone());
+    let began = Instant::now();
+    let mut last = before.clone();
     loop {
         sleep(QUIET).await;
         let now = files(archive);

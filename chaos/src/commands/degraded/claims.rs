@@ -19,7 +19,8 @@ pub(super) async fn play_intermittent_fault(
     faults: &[Fault],
 ) -> anyhow::Result<Vec<String>> {
     let (turns, away) = if fault.degradation == Degradation::Restarts { (6, RESTART_PAUSE) } else { (4, FRESH) };
-    let (name, mut violations) = (NODES[fault.at], Vec::new());
+    let name = NODES[fault.at];
+    let mut violations = Vec::new();
     for _ in 0..turns {
         deployment.inject(fault).await?;
         sleep(away).await;

@@ -220,7 +220,8 @@ impl Deployment {
         for (_, node) in self.testbed.cluster.nodes().iter().enumerate().filter(|(at, _)| *at != away) {
             for entry in std::fs::read_dir(node.data_dir().join("snapshots"))? {
                 let file = std::fs::File::options().read(true).write(true).open(entry?.path())?;
-                let (middle, mut byte) = (file.metadata()?.len() / 2, [0]);
+                let middle = file.metadata()?.len() / 2;
+                let mut byte = [0];
                 file.read_exact_at(&mut byte, middle)?;
                 file.write_all_at(&[byte[0] ^ 1], middle)?;
             }
@@ -275,7 +276,8 @@ impl Deployment {
     }
 
     fn start_web_app(&mut self, at: usize) -> anyhow::Result<()> {
-        let (node, address) = (&self.testbed.cluster.nodes()[at], self.published_address(at)?);
+        let node = &self.testbed.cluster.nodes()[at];
+        let address = self.published_address(at)?;
         let mut web_app = prefixed(&self.testbed.command_prefixes[at], &self.web_app_program);
         web_app.arg("--dir").arg(node.directory().join("web"));
         web_app.arg("--identity").arg(self.testbed.cluster.context(WEB_APP_IDENTITY).cert);

@@ -124,7 +124,8 @@ pub(super) fn all() -> Vec<Fault> {
 /// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
 /// intermittent fault comes last, so that it overlaps the other fault.
 pub(super) fn pair(seed: u64) -> [Fault; 2] {
-    let (all, mut rng) = (all(), SeededRng::new(seed, 0));
+    let all = all();
+    let mut rng = SeededRng::new(seed, 0);
     loop {
         let (Some(&first), Some(&second)) = (rng.one_of(&all), rng.one_of(&all)) else { continue };
         if !first.excludes(second) && !second.excludes(first) {

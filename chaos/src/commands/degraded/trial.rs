@@ -41,7 +41,8 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Fault]) -> 
         .await?
         .map_err(|seen| anyhow::anyhow!("the network is not well before any fault: {seen}"))?;
     let mails = deployment.mail_server.incidents();
-    let (mut injected_at, mut broken) = (Instant::now(), Vec::new());
+    let mut injected_at = Instant::now();
+    let mut broken = Vec::new();
     for fault in faults {
         // Let the restart finish first: a server whose disk hangs during startup is dead, not degraded.
         if fault.degradation.is_disk_fault()
@@ -107,7 +108,8 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Fault]) -> 
 
 /// Starts two bookings per second, and returns the longest time without a confirmation since `injected_at`.
 async fn longest_wait(deployment: &Deployment, unit: usize, injected_at: Instant) -> Option<Duration> {
-    let (mut bookings, mut ticks) = (FuturesUnordered::new(), tokio::time::interval(STEP));
+    let mut bookings = FuturesUnordered::new();
+    let mut ticks = tokio::time::interval(STEP);
     let (mut last, mut longest) = (injected_at, Duration::ZERO);
     while last.elapsed() < RESTARTED_MAX {
         tokio::select! {

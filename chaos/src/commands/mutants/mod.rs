@@ -166,8 +166,9 @@ async fn run_controls(
 ) -> anyhow::Result<()> {
     let mut running = JoinSet::new();
     for &(seed, scenario) in runs {
-        let (sim_arguments, program, permits) =
-            (sim_arguments(arguments, (seed, scenario), None), program.to_owned(), Arc::clone(permits));
+        let sim_arguments = sim_arguments(arguments, (seed, scenario), None);
+        let program = program.to_owned();
+        let permits = Arc::clone(permits);
         running.spawn(async move {
             let _permit = permits.acquire_owned().await?;
             run_seed(program, sim_arguments, seed, SEED_TIME_MAX).await

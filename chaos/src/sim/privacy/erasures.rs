@@ -68,7 +68,8 @@ impl Erasures {
         let officer = clients.people.officer().await?;
         self.register(clients).await?;
         let patient = self.register(clients).await?;
-        let (patient_ids, basis) = (vec![patient.to_wire()], v1::ErasureBasis::Expired.into());
+        let patient_ids = vec![patient.to_wire()];
+        let basis = v1::ErasureBasis::Expired.into();
         let number =
             officer.request_erasure(v1::RequestErasureRequest { header: None, patient_ids, basis }).await?.version;
         self.charts.last_mut().context("the patient has a chart")?.erasure = Some(number);
@@ -145,7 +146,8 @@ impl Erasures {
     /// Registers a patient with an expired chart.
     async fn register(&mut self, clients: &PrivacyClients) -> anyhow::Result<Id> {
         let (patient, record) = (self.rng.id(), self.rng.id());
-        let (patient_id, unit_id) = (patient.to_wire(), self.unit.to_wire());
+        let patient_id = patient.to_wire();
+        let unit_id = self.unit.to_wire();
         let registration = v1::RegisterPatientRequest {
             header: None,
             patient_id: patient_id.clone(),
@@ -170,7 +172,9 @@ impl Erasures {
 
 /// Whether the patient and the record read back as they were written.
 async fn read(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
-    let (read, patient_id, record_id) = (Some(LINEARIZABLE), chart.patient.to_wire(), chart.record.to_wire());
+    let read = Some(LINEARIZABLE);
+    let patient_id = chart.patient.to_wire();
+    let record_id = chart.record.to_wire();
     let patient = client.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
     let record = client.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;
     let name = patient.map(|answer| answer.patient.and_then(|patient| patient.demographics).unwrap_or_default().name);

@@ -42,7 +42,8 @@ impl People {
             let request = v1::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
             let invited = Box::pin(operator.invite(request)).await?;
             if role == "dpo" {
-                let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
+                let person_id = invited.person.id;
+                let change = v1::PersonChange::Confirm.into();
                 let request = v1::ManagePersonRequest { person_id, change, ..Default::default() };
                 people.manager().await?.manage_person(request).await?;
             }
@@ -80,7 +81,9 @@ impl Login {
         let token = match self.token.clone() {
             Some(token) => token,
             None => {
-                let (login, password, code) = (self.name.into(), PASSWORD.into(), self.code()?);
+                let login = self.name.into();
+                let password = PASSWORD.into();
+                let code = self.code()?;
                 web_app.sign_in(v1::SignInRequest { login, password, code, ..Default::default() }).await?
             }
         };

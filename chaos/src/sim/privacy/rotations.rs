@@ -72,7 +72,8 @@ impl Rotations {
     pub(super) async fn finish(&mut self, clients: &PrivacyClients) -> anyhow::Result<()> {
         let keys = self.read_keys(clients).await?;
         let Some(rotation) = keys.rotation.clone() else { return Ok(()) };
-        let (stage, unpurged) = (rotation.stage(), &rotation.unpurged_nodes);
+        let stage = rotation.stage();
+        let unpurged = &rotation.unpurged_nodes;
         match stage {
             RotationStage::AwaitsPaper | RotationStage::AwaitsManager => cancel(clients, rotation.id).await?,
             RotationStage::Waiting if is_root_lost(&keys) => self.enter_recovery_key(clients, rotation.id).await?,

@@ -80,7 +80,8 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
     args.mount_point = std::fs::create_dir_all(&args.mount_point)
         .and_then(|()| args.mount_point.canonicalize())
         .map_err(|source| Failure::Other { why: format!("{}: {source}", args.mount_point.display()) })?;
-    let (node, (disk_state, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
+    let node = AdminNode::at_socket(&args.socket);
+    let (disk_state, state) = watch::channel(DiskState::Unspecified);
     let progress = watch::Sender::default();
     // A separate task, because probing a slow disk blocks.
     tokio::spawn(publish_disk_state(node.clone(), state, progress.subscribe()));
@@ -186,7 +187,8 @@ impl BackupService<'_> {
     }
 
     async fn handle_disk(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
-        let (out, device) = (&self.session.out, disk.device.node().display().to_string());
+        let out = &self.session.out;
+        let device = disk.device.node().display().to_string();
         let known: Vec<&ArchiveCopy> = cluster_archive.copies.iter().filter(|copy| disk.may_hold(copy)).collect();
         disk.is_known = !known.is_empty();
         let (state, line) = if known.is_empty() {
@@ -214,7 +216,8 @@ impl BackupService<'_> {
         disk: &mut PluggedDisk,
         cluster_archive: &GetArchiveResponse,
     ) -> Result<DiskState, Failure> {
-        let (device, at) = (disk.device.node(), &self.args.mount_point);
+        let device = disk.device.node();
+        let at = &self.args.mount_point;
         let kind = disk.file_system.clone().unwrap_or_default().1;
         let looking = async {
             mount::mount(&device, &kind, at, MountMode::Read).await?;
@@ -276,7 +279,8 @@ impl BackupService<'_> {
         folder: &Path,
         cluster_archive: &GetArchiveResponse,
     ) -> Result<DiskState, Failure> {
-        let (place, owner) = (folder.display().to_string(), mount::owner(folder));
+        let place = folder.display().to_string();
+        let owner = mount::owner(folder);
         // The cluster's record keeps the path that the operator uses, not this service's mount point.
         let (connection, plugged_node_id) = (disk.connection, cluster_archive.node_id);
         let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };

@@ -38,7 +38,8 @@ pub(super) async fn find_web_app(
     cluster: &ClusterCalls,
     session: &Session,
 ) -> Result<RepositoryServer, Failure> {
-    let (until, mut is_told) = (Instant::now() + WEB_APP_WAIT_MAX.min(session.timeout()), false);
+    let until = Instant::now() + WEB_APP_WAIT_MAX.min(session.timeout());
+    let mut is_told = false;
     loop {
         let servers = cluster.list_computers().await?.servers;
         if let Some(server) = choose_web_app(&servers, unit, via) {
@@ -82,8 +83,10 @@ pub(super) async fn obtain_secrets(
 ) -> Result<RepositoryAccess, Failure> {
     let request = v1::AskHandoverRequest { header: None, name: name.into() };
     let number = cluster.ask_handover(&header(session)?, request).await?.version;
-    let (lang, until) = (session.out.lang, Instant::now() + Duration::from_millis(wait_ms));
-    let (clock, mut is_told) = (session.out.progress_bar(0, "{spinner} {elapsed} {msg}"), false);
+    let lang = session.out.lang;
+    let until = Instant::now() + Duration::from_millis(wait_ms);
+    let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
+    let mut is_told = false;
     let waiting = async {
         loop {
             let list = cluster.list_computers().await?;

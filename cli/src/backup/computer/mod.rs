@@ -91,9 +91,12 @@ impl ComputerRun<'_> {
         sources: &BackupSources,
         delivery: &ScriptArgs,
     ) -> Result<Exit, Failure> {
-        let (cluster, session, lang) = (self.cluster, self.session, self.session.out.lang);
+        let cluster = self.cluster;
+        let session = self.session;
+        let lang = self.session.out.lang;
         let list = script::source_list(sources, delivery.os)?;
-        let (unit_id, (_, units)) = (ids::resolve_unit(cluster, unit).await?.to_wire(), cluster.units().await?);
+        let unit_id = ids::resolve_unit(cluster, unit).await?.to_wire();
+        let (_, units) = cluster.units().await?;
         let found = units.iter().find(|one| one.id == unit_id);
         let slug = &found.ok_or_else(|| Failure::NotFound { what: Phrase("unit"), text: unit.to_owned() })?.slug;
         // This comes first, so that a mistake leaves no account that warns of late backups.
@@ -127,7 +130,8 @@ impl ComputerRun<'_> {
     /// Invalidates the old password before the manager confirms, because it may be in the wrong hands.
     async fn renew(&self, name: &str, sources: &BackupSources, delivery: &ScriptArgs) -> Result<Exit, Failure> {
         let (cluster, session) = (self.cluster, self.session);
-        let (list, computer) = (script::source_list(sources, delivery.os)?, self.find(name).await?);
+        let list = script::source_list(sources, delivery.os)?;
+        let computer = self.find(name).await?;
         let server = find_web_app(UnitRef::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
         handover::renew_password(name, cluster, session).await?;
         // If this fails, the to-do list names the computer only once its backup is late.
@@ -137,8 +141,11 @@ impl ComputerRun<'_> {
     }
 
     async fn restore(&self, name: &str, at: Option<&str>, delivery: &ScriptArgs) -> Result<Exit, Failure> {
-        let (cluster, session, lang) = (self.cluster, self.session, self.session.out.lang);
-        let (asked_ms, computer) = (at.map(|text| session.zone.parse_past(text)).transpose()?, self.find(name).await?);
+        let cluster = self.cluster;
+        let session = self.session;
+        let lang = self.session.out.lang;
+        let asked_ms = at.map(|text| session.zone.parse_past(text)).transpose()?;
+        let computer = self.find(name).await?;
         if asked_ms.map_or(computer.last_backup_ms == 0, |ms| ms < computer.added_at_ms) {
             return Err(Failure::NoBackup);
         }
@@ -170,7 +177,8 @@ impl ComputerRun<'_> {
     }
 
     async fn set(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
-        let (before, is_changed) = (self.find(name).await?, self.change(name, terms).await?);
+        let before = self.find(name).await?;
+        let is_changed = self.change(name, terms).await?;
         let has_other_period = terms.every_ms.is_some_and(|ms| ms != before.every_ms);
         self.report(name, ComputerChange::Set { is_changed, has_other_period }).await
     }
@@ -194,7 +202,8 @@ impl ComputerRun<'_> {
     async fn undelete(&self, name: &str, since: Option<&str>) -> Result<Exit, Failure> {
         let session = self.session;
         let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
-        let (before, mut files) = (self.find(name).await?, 0);
+        let before = self.find(name).await?;
+        let mut files = 0;
         loop {
             let request = v1::RestoreDeletedRequest { header: None, name: name.into(), since_ms };
             let written = self.cluster.restore_deleted(&header(session)?, request).await?;

@@ -64,8 +64,8 @@ impl RepositoryAccess {
             Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),
             Os::Windows => (include_str!("templates/install.ps1"), include_str!("templates/program.ps1")),
         };
-        let ((calendar, trigger), [starts, pause, window]) =
-            (schedule(every_ms), retry_settings(every_ms).map(|it| it.to_string()));
+        let (calendar, trigger) = schedule(every_ms);
+        let [starts, pause, window] = retry_settings(every_ms).map(|it| it.to_string());
         let repeats = [("STARTS", &*starts), ("PAUSE", &pause), ("WINDOW", &window)];
         let program = self.render(program, lang, &repeats);
         let more = [("SOURCES", list), ("PROGRAM", &program), ("CALENDAR", &calendar), ("TRIGGER", &trigger)];
@@ -212,7 +212,8 @@ fn select_language(template: &str, lang: Lang) -> String {
 
 /// Substitutes in one pass, so that a path that contains `@PASSWORD@` stays unchanged.
 fn fill(template: &str, values: &[(&str, &str)]) -> String {
-    let (mut text, mut rest) = (String::new(), template);
+    let mut text = String::new();
+    let mut rest = template;
     while let Some((before, after)) = rest.split_once('@') {
         let known = values.iter().find_map(|(key, value)| Some((*value, after.strip_prefix(key)?.strip_prefix('@')?)));
         let (value, after) = known.unwrap_or(("@", after));

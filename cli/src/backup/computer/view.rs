@@ -171,7 +171,9 @@ fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
 }
 
 fn advice(reader: &Formatter<'_>, one: &Computer) -> Vec<String> {
-    let (lang, name, waiting) = (reader.lang, &one.name, size(reader.lang, one.waiting_bytes));
+    let lang = reader.lang;
+    let name = &one.name;
+    let waiting = size(reader.lang, one.waiting_bytes);
     let first = match one.state() {
         BackupState::Removed => {
             return vec![say!(lang, "computer-is-removed", name, time = time(reader, one.restorable_until_ms))];

@@ -85,7 +85,8 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
         Phrase("backup-rto"),
     ];
     let columns = [Column::left(Phrase("module"))].into_iter().chain(figures.map(Column::number)).collect();
-    let (number, scenario) = (drill.number, &scenario(drill.scenario()));
+    let number = drill.number;
+    let scenario = &scenario(drill.scenario());
     let footer = [
         Some(say!(lang, "backup-drill-title", number, scenario, node = drill.node_name, verdict = verdict(drill).1)),
         finding(lang, drill),
@@ -207,8 +208,10 @@ pub(crate) mod samples {
             .map(measure)
             .into(),
         };
-        let (verdict, why) = (DrillVerdict::Stopped.into(), text!("drill-needs-memory"));
-        let (finding, finding_text) = (why.english(), Some((&why).into()));
+        let verdict = DrillVerdict::Stopped.into();
+        let why = text!("drill-needs-memory");
+        let finding = why.english();
+        let finding_text = Some((&why).into());
         [late.clone(), Drill { number: 11, verdict, finding, finding_text, measures: Vec::new(), ..late }]
     }
 

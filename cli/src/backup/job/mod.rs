@@ -79,7 +79,8 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     let archives = NodeArchives::fetch(session).await?;
     let cluster_archive = archives.newest_response().clone();
     let nodes = archives.only_node(args.node.as_deref())?.nodes;
-    let (target, remembered) = (target::describe_location(&args.to.place), RememberedDisks::load(session));
+    let target = target::describe_location(&args.to.place);
+    let remembered = RememberedDisks::load(session);
     target::check_not_nested(&target)?;
     if !args.folder {
         target::check_mounted(&target, &[cluster_archive.copies.as_slice(), &remembered.disks].concat())?;
@@ -91,7 +92,8 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     }
     let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
     let other_timelines = if args.take_over { OtherTimelines::SetAside } else { OtherTimelines::Refuse };
-    let (place, name) = (&args.to.place, args.name.as_deref());
+    let place = &args.to.place;
+    let name = args.name.as_deref();
     let job = BackupJob {
         place,
         target,
@@ -212,7 +214,8 @@ async fn check_and_prune(
     progress_display: &ProgressDisplay<'_>,
     lang: Lang,
 ) -> Result<VerificationOutcome, Error> {
-    let (place, (found, read_since_ms)) = (copy.location(), copy.finish().await?);
+    let place = copy.location();
+    let (found, read_since_ms) = copy.finish().await?;
     let damaged = restorable_timeline(place, found, &backup_result.catalog)?.1.len();
     let is_due = backup_result.progress.repaired_files > 0
         || known.is_none_or(|known| known.trial_due || known.paper != backup_result.catalog.head.recovery_key_number());
@@ -221,7 +224,8 @@ async fn check_and_prune(
         progress_display.show(Step::Trial, 0, 0);
         trial = TrialRestore::run(place, backup_result, nodes, lang).await?;
     }
-    let (now_ms, until_ms) = (time::now_ms(), backup_result.catalog.head.until_ms);
+    let now_ms = time::now_ms();
+    let until_ms = backup_result.catalog.head.until_ms;
     if (now_ms - until_ms).abs() > DAY_MS {
         // Cluster time stands still on a unit that is cut off, so warn only if some node has a leader.
         backup_result
@@ -241,7 +245,8 @@ async fn write_backup(
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
 ) -> Result<BackupOutcome, Failure> {
-    let (lang, before) = (session.out.lang, place.label().await?);
+    let lang = session.out.lang;
+    let before = place.label().await?;
     let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
     let known = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
     let name =
@@ -255,7 +260,8 @@ async fn write_backup(
     let mut backup_result =
         copy_from_any_node(&mut copy, nodes.clone(), job.other_timelines, &progress_display, session).await?;
     backup_result.progress.repaired_files = backup_result.progress.repaired_files.max(found_damaged as u64);
-    let (id, progress) = (place.put_copy_id(known_id).await?, backup_result.progress);
+    let id = place.put_copy_id(known_id).await?;
+    let progress = backup_result.progress;
     let recovery_keys =
         job.cluster_archive.papers.iter().map(|recovery_key| (recovery_key.number, recovery_key.made_ms)).collect();
     place.put_label(&CopyLabel { name: name.clone(), recovery_keys }).await?;

@@ -53,7 +53,8 @@ fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersi
     let told = |say| formatter.lang.say(&say);
     let zone_of = |one: &AppointmentVersion| formatter.zone.of_unit(&one.slot.clone().unwrap_or_default().unit_id);
     let row = |one: &AppointmentVersion| {
-        let (slot, zone) = (one.slot.clone().unwrap_or_default(), zone_of(one));
+        let slot = one.slot.clone().unwrap_or_default();
+        let zone = zone_of(one);
         let restored = (one.restored_version > 0).then(|| told(text!("undo-restored", version = one.restored_version)));
         let reason = [restored.unwrap_or_default(), one.reason.clone()];
         let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
@@ -141,7 +142,8 @@ pub(crate) mod samples {
             ],
             older_missing: true,
         };
-        let (zone, names) = (zone(), Names::fixed([(5, "Ana Souza")]));
+        let zone = zone();
+        let names = Names::fixed([(5, "Ana Souza")]);
         view(&BookingFormatter { lang, zone: &zone, names: &names }, &ids::format_id(&[2; 16]), &found)
     }
 }

@@ -21,8 +21,8 @@ pub(crate) struct WhoArgs {
 }
 
 pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
-    let (since_ms, cluster) =
-        (args.since.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.cluster_without_provisional()?);
+    let since_ms = args.since.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
+    let cluster = session.cluster_without_provisional()?;
     let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
     let (accesses, gaps) = cluster
         .client()
@@ -57,7 +57,8 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
 
 fn view(access: Access, session: &Session) -> (Object, Vec<Cell>) {
     let Access { entry, name, name_then, program, unit, repetitions, first_ms } = access;
-    let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
+    let entry = entry.unwrap_or_default();
+    let lang = session.out.lang;
     let item = object! {
         sequence: u64 = entry.sequence,
         at: Option<String> = time::rfc3339(entry.at_ms),
@@ -93,7 +94,7 @@ fn view(access: Access, session: &Session) -> (Object, Vec<Cell>) {
         ),
     };
     let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
-    let (at, made) =
-        (session.zone.format_second(entry.at_ms, lang), session.zone.format_minute_if_set(entry.made_ms, lang));
+    let at = session.zone.format_second(entry.at_ms, lang);
+    let made = session.zone.format_minute_if_set(entry.made_ms, lang);
     (item, [at, name, role, unit, action, object, program, refusal, made].map(Cell::from).into())
 }

@@ -49,13 +49,16 @@ pub(crate) struct ZoneArgs {
 }
 
 pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
-    let (new, cluster) = (Zone::from_name(&args.name)?, session.cluster()?);
-    let (unit, header) = (ids::resolve_unit(&cluster, &args.unit).await?, session.write_header(&args.write)?);
+    let new = Zone::from_name(&args.name)?;
+    let cluster = session.cluster()?;
+    let unit = ids::resolve_unit(&cluster, &args.unit).await?;
+    let header = session.write_header(&args.write)?;
     let former = Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?).of_unit(&unit.to_wire());
     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name: new.name().to_owned() });
     let written = cluster.set_unit_zone(&header, v1::SetUnitZoneRequest { header: None, zone }).await;
     let exit = session.print_write_outcome(WriteTarget { action: "unit.zone", object: unit }, &header, written)?;
-    let (lang, now_ms) = (session.out.lang, time::now_ms());
+    let lang = session.out.lang;
+    let now_ms = time::now_ms();
     if former.format_minute(now_ms, lang) != new.format_minute(now_ms, lang) {
         session.advise(&say!(lang, "cli-zone-changed", former = former.name()));
     }
@@ -66,10 +69,12 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     if args.slug.as_str() == WHOLE_CLUSTER {
         return Err(Failure::BadValue { field: "UNIT", why: Phrase("cli-in-certificates-name-means-all").to_string() });
     }
-    let (id, header) =
-        (ids::parse_id(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?, session.write_header(&args.write)?);
+    let id = ids::parse_id(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?;
+    let header = session.write_header(&args.write)?;
     let shown = format!("{} ({})", args.name, args.slug);
-    let (slug, name, cluster) = (args.slug.to_string(), args.name, session.cluster()?);
+    let slug = args.slug.to_string();
+    let name = args.name;
+    let cluster = session.cluster()?;
     let unit = Some(v1::Unit { id: id.to_wire(), slug, name: name.clone(), ..Default::default() });
     let written = cluster.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
     if may_exist(&written)
@@ -92,11 +97,10 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
 }
 
 pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
-    let (id, unit_id) = (
-        ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?,
-        ids::resolve_unit(&cluster, &unit).await?.to_wire(),
-    );
+    let InUnitArgs { label, unit, name, write } = args;
+    let cluster = session.cluster()?;
+    let id = ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?;
+    let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
     let shown = format!("{name} ({label})");
     let asked = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
     let practitioner = Some(asked.clone());
@@ -124,9 +128,10 @@ pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<
 }
 
 pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
-    let (id, unit_id) =
-        (ids::parse_id(Phrase("room"), LabelKind::Room, &label)?, ids::resolve_unit(&cluster, &unit).await?.to_wire());
+    let InUnitArgs { label, unit, name, write } = args;
+    let cluster = session.cluster()?;
+    let id = ids::parse_id(Phrase("room"), LabelKind::Room, &label)?;
+    let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
     let shown = format!("{name} ({label})");
     let asked = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
     let room = Some(asked.clone());

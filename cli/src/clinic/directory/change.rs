@@ -32,7 +32,8 @@ pub(crate) struct RetireArgs {
 
 pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let (id, header) = (find(&cluster, kind, &args.label).await?, session.write_header(&args.write)?);
+    let id = find(&cluster, kind, &args.label).await?;
+    let header = session.write_header(&args.write)?;
     let request = v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), name: args.name };
     let action = match kind {
         EntryKind::Practitioner => "practitioner.rename",
@@ -48,7 +49,8 @@ pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session)
 
 pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let (id, header) = (find(&cluster, kind, &args.label).await?, session.write_header(&args.write)?);
+    let id = find(&cluster, kind, &args.label).await?;
+    let header = session.write_header(&args.write)?;
     let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: args.undo };
     let action = match kind {
         EntryKind::Practitioner => "practitioner.retire",

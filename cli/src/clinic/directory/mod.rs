@@ -178,7 +178,8 @@ fn display_name(name: &str, retired_ms: i64, lang: Lang) -> String {
 /// Returns a case-insensitive key for natural order: `sala-2` before `sala-10`.
 fn natural_sort_key(text: &str) -> Vec<(String, u64)> {
     let text = plantao_net::normalize::fold(text);
-    let (mut parts, mut rest) = (Vec::new(), text.as_str());
+    let mut parts = Vec::new();
+    let mut rest = text.as_str();
     while !rest.is_empty() {
         let letters = rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len());
         let (word, after) = rest.split_at(letters);

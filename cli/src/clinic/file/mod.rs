@@ -84,13 +84,15 @@ pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit,
         FileCommand::List(args) => list(args, session).await,
         FileCommand::Withdraw(args) => withdraw(args, session).await,
         FileCommand::Remove(FileIdArgs { file, write }) => {
-            let (object, header) = (file_id(&file)?, session.write_header(&write)?);
+            let object = file_id(&file)?;
+            let header = session.write_header(&write)?;
             let request = v1::RemoveFileRequest { header: None, file_id: object.to_wire() };
             let written = session.cluster()?.remove_file(&header, request).await;
             session.print_write_outcome(WriteTarget { action: "file.remove", object }, &header, written)
         }
         FileCommand::Restore(FileIdArgs { file, write }) => {
-            let (object, header) = (file_id(&file)?, session.write_header(&write)?);
+            let object = file_id(&file)?;
+            let header = session.write_header(&write)?;
             let request = v1::RestoreFileRequest { header: None, file_id: object.to_wire() };
             let written = session.cluster()?.restore_file(&header, request).await;
             session.print_write_outcome(WriteTarget { action: "file.restore", object }, &header, written)
@@ -104,7 +106,8 @@ fn file_id(text: &str) -> Result<Id, Failure> {
 }
 
 async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
-    let (object, header) = (file_id(&args.one.file)?, session.write_header(&args.one.write)?);
+    let object = file_id(&args.one.file)?;
+    let header = session.write_header(&args.one.write)?;
     let request = v1::WithdrawFileRequest { header: None, file_id: object.to_wire(), reason: args.reason };
     let written = session.cluster()?.withdraw_file(&header, request).await;
     session.print_write_outcome(WriteTarget { action: "file.withdraw", object }, &header, written)
@@ -131,7 +134,8 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
-    let (id, out) = (file_id(&args.document)?, args.out.as_path());
+    let id = file_id(&args.document)?;
+    let out = args.out.as_path();
     let calls = session.cluster()?;
     let request =
         v1::ReadImageRequest { read: Some(calls.read_options()), image_id: id.to_wire(), ..Default::default() };

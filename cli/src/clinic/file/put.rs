@@ -104,7 +104,8 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
     if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
     }
-    let (date_ms, own_id) = (args.date.map(|date| session.zone.parse(&date)).transpose()?, args.id.as_deref());
+    let date_ms = args.date.map(|date| session.zone.parse(&date)).transpose()?;
+    let own_id = args.id.as_deref();
     let own_id = own_id.map(file_id).transpose()?;
     let file = DocumentFile::open(&args.path)?;
 

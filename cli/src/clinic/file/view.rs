@@ -122,7 +122,9 @@ pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
 }
 
 fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase, Cell)>) {
-    let (id, path, sha256) = (ids::format_id(&stored.id), path.display().to_string(), ids::hex(&stored.sha256));
+    let id = ids::format_id(&stored.id);
+    let path = path.display().to_string();
+    let sha256 = ids::hex(&stored.sha256);
     let item = object! { id: &str = &id, path: &str = &path, bytes: u64 = stored.bytes, sha256: &str = &sha256 };
     let fields = vec![
         (Phrase("id"), id.into()),

@@ -131,7 +131,8 @@ pub(crate) fn interpretations_with_folder_as_path(
     let after_import = arguments.iter().enumerate().skip_while(|(_, word)| *word != "import");
     let folders = after_import.filter(|(_, word)| (*word == "list" || *word == "undo") && Path::new(word).is_dir());
     folders.map(|(at, word)| {
-        let (mut arguments, path) = (arguments.to_vec(), Path::new(".").join(word));
+        let mut arguments = arguments.to_vec();
+        let path = Path::new(".").join(word);
         arguments[at] = path.clone().into();
         (arguments, path)
     })

@@ -22,7 +22,8 @@ pub(super) fn ask_about_held_patients(
     report: &ImportReport,
     session: &Session,
 ) -> Result<BTreeMap<String, PatientDecision>, Failure> {
-    let (out, mut decisions) = (&session.out, BTreeMap::new());
+    let out = &session.out;
+    let mut decisions = BTreeMap::new();
     // A program that reads JSON expects one document, and a dry run could keep no decision.
     let may_ask = session.may_prompt() && !out.quiet && !out.format.is_json() && !report.is_dry_run;
     if !may_ask || report.held.is_empty() || !input::ask_yes_no(&say!(out.lang, "import-ask-to-decide"))? {

@@ -21,7 +21,8 @@ pub(super) async fn open(
     corrections: &Corrections,
     session: &Session,
 ) -> Result<Arc<Export>, Failure> {
-    let (named, meter) = (args.paths.clone(), ProgressMeter::for_first_pass(session));
+    let named = args.paths.clone();
+    let meter = ProgressMeter::for_first_pass(session);
     let options = ExportOptions { corrections: corrections.clone(), ..ExportOptions::default() };
     let opened = tokio::task::spawn_blocking(move || {
         let total = bytes_to_read(&named);
@@ -48,7 +49,8 @@ pub(super) fn read_corrections(args: &FileArgs) -> Result<Corrections, Failure> 
 fn bytes_to_read(paths: &[PathBuf]) -> u64 {
     let files = paths.iter().filter_map(|path| Some((path, fs::metadata(path).ok().filter(fs::Metadata::is_file)?)));
     let mut bytes = files.map(|(path, file)| estimate_first_pass_bytes(path, file.len())).fold(0, u64::saturating_add);
-    let (mut folders, mut entries_left) = (paths.to_vec(), ExportLimits::default().files_max as usize);
+    let mut folders = paths.to_vec();
+    let mut entries_left = ExportLimits::default().files_max as usize;
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten().take(entries_left) {
             entries_left -= 1;

@@ -51,7 +51,8 @@ pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImport
 
 /// Handles `--every 0` without files: the cluster stops expecting the source.
 pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
-    let (calls, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let calls = session.cluster_without_provisional()?;
+    let lang = session.out.lang;
     let source = args.source.clone().unwrap_or_default();
     let asked = GetSourceRequest { read: Some(calls.read_options()), name: source.clone(), ..Default::default() };
     let has_shortfall = calls.client().get_source(asked).await.is_ok_and(|it| {
@@ -135,7 +136,8 @@ pub(super) fn source_name(name: &str, lang: Lang) -> String {
 }
 
 fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
-    let (name, every) = (source_name(&source.name, lang), span(source.every_ms.unsigned_abs()));
+    let name = source_name(&source.name, lang);
+    let every = span(source.every_ms.unsigned_abs());
     let last = zone.format_minute(source.last_ms, lang);
     if source.is_late {
         say!(lang, "import-source-late", name, every, last)

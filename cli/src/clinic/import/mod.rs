@@ -74,7 +74,8 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     let export = input::open(args, &corrections.layer_over(earlier.clone().unwrap_or_default()), session).await?;
     let refused =
         args.refused.as_deref().map(|path| refused_rows::RefusedRowsFolder::prepare(path, &args.paths)).transpose()?;
-    let (lang, command_line) = (session.out.lang, CommandLine::current());
+    let lang = session.out.lang;
+    let command_line = CommandLine::current();
     loop {
         let meter = ProgressMeter::for_import(session);
         let importer = Importer::new(calls.client()).with_options(options.clone());

@@ -68,7 +68,8 @@ impl ProgressMeter {
         let mut next_line = next_line.lock().unwrap_or_else(PoisonError::into_inner);
         if Instant::now() >= *next_line {
             *next_line = Instant::now() + LOG_LINE_INTERVAL;
-            let (step, percent) = (self.bar.prefix(), done.saturating_mul(100) / total.max(1));
+            let step = self.bar.prefix();
+            let percent = done.saturating_mul(100) / total.max(1);
             let left = span(u64::try_from(self.bar.eta().as_millis()).unwrap_or(u64::MAX));
             self.out.print_remark(&format!("{step}: {percent}% · {} {left}", say!(self.out.lang, "import-time-left")));
         }

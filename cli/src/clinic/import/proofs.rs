@@ -31,7 +31,8 @@ impl ImportChecks {
         calls: &ClusterCalls,
         on_progress: OnProgress<'_>,
     ) -> Result<Self, Failure> {
-        let (cluster, mut proofs) = (calls.client(), Self::default());
+        let cluster = calls.client();
+        let mut proofs = Self::default();
         if let Some(file) = &args.conflicting {
             let report = Box::pin(submit_conflicting_for_source(cluster, file, options.source.as_deref())).await;
             proofs.conflicting = Some(report.map_err(|source| Failure::ReadFile { path: file.clone(), source })?);

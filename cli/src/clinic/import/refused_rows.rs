@@ -60,7 +60,8 @@ impl RefusedRowsFolder {
             by_part.entry(row.place.part).or_default().push(row);
         }
         let reasons = RefusalReasons::new(report);
-        let (mut said, mut others) = (Vec::new(), reasons.unread_file_reasons());
+        let mut said = Vec::new();
+        let mut others = reasons.unread_file_reasons();
         for (part, mut rows) in by_part {
             rows.sort_by_key(|row| row.place.line);
             rows.dedup_by_key(|row| row.place.line);
@@ -118,7 +119,8 @@ impl RefusedRowsFolder {
 
 /// Returns the file's line in `MANIFEST_FILE`: size, modification time and name. Saving the file changes the line.
 fn manifest_line(path: &Path) -> io::Result<String> {
-    let (found, name) = (path.symlink_metadata()?, path.file_name().unwrap_or_default().display());
+    let found = path.symlink_metadata()?;
+    let name = path.file_name().unwrap_or_default().display();
     Ok(format!("{} {}.{:09} {name}", found.len(), found.mtime(), found.mtime_nsec()))
 }
 

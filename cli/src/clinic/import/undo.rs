@@ -25,7 +25,9 @@ const SKIPPED_STEPS: [UndoStep; 2] = [UndoStep::LeftChanged, UndoStep::LeftRevok
 const FAILED_STEPS: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
 
 pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
-    let (calls, out, lang) = (session.cluster_without_provisional()?, &session.out, session.out.lang);
+    let calls = session.cluster_without_provisional()?;
+    let out = &session.out;
+    let lang = session.out.lang;
     let imports = list::fetch(&calls, IMPORTS_MAX).await?.imports;
     let (id, import) = choose_import(args.import.as_deref(), &imports)?;
     for earlier in interrupted_before(&import, &imports) {
@@ -51,7 +53,8 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     }
     session.confirm_text(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
 
-    let (meter, all) = (ProgressMeter::for_undo(session), planned.iter().map(|counted| counted.count).sum::<u64>());
+    let meter = ProgressMeter::for_undo(session);
+    let all = planned.iter().map(|counted| counted.count).sum::<u64>();
     let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
     drop(meter);
     let done = done.inspect_err(|_| {
@@ -147,7 +150,8 @@ pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount
             ids: &[String] = &staying,
         });
     }
-    let (id, source) = (ids::format_id(&import.id), list::source_name(&import.source, lang));
+    let id = ids::format_id(&import.id);
+    let source = list::source_name(&import.source, lang);
     let title = say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang));
     let columns = vec![Column::left(Phrase("kind")), Column::number(Phrase("count")), Column::left(Phrase("outcome"))];
     Report {

@@ -55,7 +55,9 @@ enum ImportError {
 pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
     let files = find_requests(&args.directory)?;
     let (node, name) = choose_node(session, args.node.as_deref()).await?;
-    let (lang, mut tally, mut stopped) = (session.out.lang, ImportCounts::default(), None);
+    let lang = session.out.lang;
+    let mut tally = ImportCounts::default();
+    let mut stopped = None;
     let bar = session.out.progress_bar(files.len() as u64, "{wide_bar} {pos}/{len} {eta}");
     for file in files {
         match send_request(&node, &file).await {

@@ -100,7 +100,8 @@ fn uses_admin_plane(session: &Session) -> bool {
 }
 
 async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
-    let (lang, is_admin) = (session.out.lang, uses_admin_plane(session));
+    let lang = session.out.lang;
+    let is_admin = uses_admin_plane(session);
     let mut items =
         if is_admin { list_as_operator(unit, session).await? } else { list_as_staff(unit, session).await? };
     items.sort_by_key(|item| item.made_ms);

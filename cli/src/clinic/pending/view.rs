@@ -70,7 +70,8 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
 
 /// `formatter.zone` must be the time zone of the item's unit.
 pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: String) -> Report {
-    let (lang, summary) = (formatter.lang, summary(item, unit));
+    let lang = formatter.lang;
+    let summary = summary(item, unit);
     let mut fields: Vec<(Phrase, String)> = vec![
         (Phrase("id"), ids::format_id(&item.id)),
         (Phrase("unit"), summary.unit.clone()),
@@ -110,7 +111,8 @@ fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
 
 /// Explains the item, and lists the commands that the caller may use on it.
 fn advice(formatter: &BookingFormatter<'_>, item: &Pending) -> Vec<String> {
-    let (lang, id) = (formatter.lang, ids::format_id(&item.id));
+    let lang = formatter.lang;
+    let id = ids::format_id(&item.id);
     let meaning = match item.topic() {
         PendingTopic::SameCpf => Some(say!(lang, "outbox-to-merge")),
         PendingTopic::Review => Some(say!(lang, "outbox-to-review")),
@@ -144,7 +146,8 @@ fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) ->
     fields.extend(content.current.iter().map(|one| (Phrase("outbox-in-network"), booking(one))));
     fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), holder_text(formatter, one))));
     for step in &content.steps {
-        let (made, action) = (formatter.zone.format_minute(step.made_ms, formatter.lang), action(step));
+        let made = formatter.zone.format_minute(step.made_ms, formatter.lang);
+        let action = action(step);
         let told =
             [made, say!(formatter.lang, "outbox-key", key = action).to_owned(), step.kind.clone(), step.reason.clone()];
         fields.push((Phrase("request"), join_parts(&told)));

@@ -188,7 +188,8 @@ async fn check_matches_invitation(
     asked: &Duties,
     calls: &ClusterCalls,
 ) -> Result<(), Failure> {
-    let (units, mut differences) = (calls.units().await?.1, Differences::default());
+    let units = calls.units().await?.1;
+    let mut differences = Differences::default();
     let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
     let roles = |roles: &[String]| listed(roles.iter().map(String::as_str).collect());
     let slugs =
@@ -212,7 +213,8 @@ async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failu
     if let Some(practitioner) = &args.practitioner {
         request.practitioner_id = ids::resolve_practitioner(calls, practitioner).await?.to_wire();
     }
-    let (keeps_roles, keeps_units) = (args.role.is_empty(), args.unit.is_empty() && !args.all_units);
+    let keeps_roles = args.role.is_empty();
+    let keeps_units = args.unit.is_empty() && !args.all_units;
     if !(keeps_roles && keeps_units) {
         let asked = resolve_duties(calls, &args.role, &args.unit).await?;
         request.duties = Some(Duties {

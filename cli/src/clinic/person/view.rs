@@ -21,10 +21,11 @@ pub(super) async fn report(
     session: &Session,
 ) -> Report {
     let words = PersonFormatter { lang: session.out.lang, units: calls.units().await.unwrap_or_default().1 };
-    let (mut link, mut footer) = (None, Vec::new());
+    let mut link = None;
+    let mut footer = Vec::new();
     if let (Some(token), [person]) = (token, people) {
-        let (mut web_apps, units) =
-            (web_app_addresses::fetch_addresses(calls.client()).await, words.slugs(&person.unit_ids));
+        let mut web_apps = web_app_addresses::fetch_addresses(calls.client()).await;
+        let units = words.slugs(&person.unit_ids);
         web_apps.sort_by_key(|web_app| !units.contains(&web_app.node));
         let address = web_apps.first().map_or("", |web_app| web_app.address.as_str());
         footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &web_apps);

@@ -75,7 +75,8 @@ impl ScopeArgs {
 
     /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
     pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<ResolvedScope, Failure> {
-        let (mut scope, name) = (self.resolve_objects(cluster).await?, self.of.changed_by.as_deref());
+        let mut scope = self.resolve_objects(cluster).await?;
+        let name = self.of.changed_by.as_deref();
         let request =
             DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
         let found = cluster.describe_restore_scope(request).await?;

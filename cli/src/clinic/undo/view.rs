@@ -441,7 +441,8 @@ pub(crate) mod samples {
             plan_digest: vec![0x5f; 32].into(),
             ..RestoreSummary::default()
         };
-        let (zone, names) = (zone(), Names::fixed([(5, "Ana Souza")]));
+        let zone = zone();
+        let names = Names::fixed([(5, "Ana Souza")]);
         let formatter = BookingFormatter { lang, zone: &zone, names: &names };
         let command = "plantao undo apply --unit centro --at '21/11/2026 14:32'".to_owned();
         let plan = RestorePlan { items, summary };

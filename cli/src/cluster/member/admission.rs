@@ -91,8 +91,8 @@ impl Admission<'_> {
             refuse_unsupported_node_version(host).await?;
         }
         if let Some(node) = interrupted {
-            let (asked, mut differences) =
-                (JoinRequest::decode(request.node.clone()).unwrap_or_default(), Differences::default());
+            let asked = JoinRequest::decode(request.node.clone()).unwrap_or_default();
+            let mut differences = Differences::default();
             differences.compare("--host, --port", &node.peer_address, &asked.peer_address);
             differences.compare("--site", &node.site, &asked.site);
             differences.compare("--country", &node.country, &asked.country);
@@ -207,7 +207,8 @@ impl Admission<'_> {
         id: u64,
         answer: &ApplyResponse,
     ) -> Result<bool, Failure> {
-        let ((cluster, _), mut missing) = (self.session.admin()?, Vec::new());
+        let (cluster, _) = self.session.admin()?;
+        let mut missing = Vec::new();
         for pem in [&answer.certificate_pem, &answer.page_certificate_pem] {
             if let Some(record) = self.ca.record_of(pem.as_bytes())?
                 && !cluster.accepts(&record).await?

@@ -90,7 +90,9 @@ async fn poll_until_caught_up(
     silence_max: Duration,
     session: &Session,
 ) -> Result<Option<(AdminNode, GetMembersResponse)>, Failure> {
-    let (mut heard_at, mut reported_at, lang) = (Instant::now(), Instant::now(), session.out.lang);
+    let mut heard_at = Instant::now();
+    let mut reported_at = Instant::now();
+    let lang = session.out.lang;
     loop {
         sleep(POLL_INTERVAL).await;
         context::follow_members(&session.global).await;
@@ -128,13 +130,15 @@ pub(super) async fn print_next_steps(
     members: &GetMembersResponse,
     session: &Session,
 ) -> Result<(), Failure> {
-    let (lang, all) = (session.out.lang, current_members(members).count());
+    let lang = session.out.lang;
+    let all = current_members(members).count();
     let voters = current_members(members).filter(|node| node.voter).count();
     session.out.print_remark(&say!(lang, "install-caught-up", name, machines = all, voters));
     if voters < 3 {
         session.out.print_remark(&say!(lang, "install-none-may-fail"));
     }
-    let (units, (cluster, _)) = (current_members(members).filter(|node| node.keyed).count(), session.admin()?);
+    let units = current_members(members).filter(|node| node.keyed).count();
+    let (cluster, _) = session.admin()?;
     let is_gateway_closed =
         async || cluster.leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
     if units >= 2 && all > units && is_gateway_closed().await {

@@ -139,7 +139,8 @@ pub(super) async fn wait_until_complete(
     version: u32,
     keys: &ServerCertificates,
 ) -> Result<GetMembersResponse, Failure> {
-    let (mut advanced, mut told) = (Instant::now(), String::new());
+    let mut advanced = Instant::now();
+    let mut told = String::new();
     loop {
         // The leader itself may be leaving, so each round looks up the current leader.
         if let Ok((_, mut members)) = leader_and_members(cluster).await

@@ -54,7 +54,8 @@ struct InvitationFlow<'a> {
 
 pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Duration) -> Result<Exit, Failure> {
     let Admission { session, name, place, country, .. } = admission;
-    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (cluster, _) = session.admin()?;
+    let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     let (host, host_id) = match call.address() {
         Some(_) => (leader.clone(), members.node_id),
@@ -69,7 +70,8 @@ pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Du
         JoinKind::New { .. } => (String::new(), Object::default()),
         JoinKind::Replacement { old, verdicts, .. } => (old.site.clone(), verdicts.clone()),
     };
-    let (key, keyed) = (invitation.key()?.as_bytes().to_vec().into(), admission.is_keyed());
+    let key = invitation.key()?.as_bytes().to_vec().into();
+    let keyed = admission.is_keyed();
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };
     let answer = host.invite(request.clone()).await?;
@@ -103,7 +105,8 @@ impl InvitationFlow<'_> {
     /// Polls the host until the new server has its answer. Once the answer is sent, only the new node shows whether it arrived,
     /// because the host may fail just after it has passed it on.
     async fn keep_invitation_open(&self) -> Result<(), Failure> {
-        let (mut heard, timeout) = (Instant::now(), self.admission.session.timeout().max(OUTAGE_MAX));
+        let mut heard = Instant::now();
+        let timeout = self.admission.session.timeout().max(OUTAGE_MAX);
         while !self.answer.borrow().delivered {
             sleep(POLL_INTERVAL).await;
             let request = self.request.borrow().clone();
@@ -124,7 +127,8 @@ impl InvitationFlow<'_> {
     async fn admit_applicant(&self, lifetime: Duration) -> Result<u64, Failure> {
         let confirmed =
             timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationExpired)??;
-        let (applicant, key) = (confirmed.applicant.clone().unwrap_or_default(), self.request.borrow().key.clone());
+        let applicant = confirmed.applicant.clone().unwrap_or_default();
+        let key = self.request.borrow().key.clone();
         let accept = v1::AcceptApplicantRequest {
             key,
             applicant: confirmed.applicant,
@@ -151,7 +155,8 @@ impl InvitationFlow<'_> {
         let Admission { session, name, .. } = self.admission;
         let mut answers = self.answer.subscribe();
         let seen = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
-        let (seen, lang) = (seen.unwrap_or_default(), session.out.lang);
+        let seen = seen.unwrap_or_default();
+        let lang = session.out.lang;
         let Applicant { peer_address, hosts, request_pem, page_request_pem, .. } =
             seen.applicant.clone().unwrap_or_default();
         let code = confirmation_code([&request_pem, &page_request_pem], &peer_address, &hosts);
@@ -208,7 +213,8 @@ fn print_invitation(
     head: Object,
     session: &Session,
 ) -> Result<(), Failure> {
-    let (out, until_ms) = (&session.out, time::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
+    let out = &session.out;
+    let until_ms = time::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000);
     // The new server writes its own configuration, which says Brazil unless this flag names another country.
     let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
     let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());

@@ -112,7 +112,8 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         let named_there = files.as_ref().and_then(|files| files.applicant.country.parse().ok());
         let country =
             args.country.clone().or(named_there).choose(name.as_str(), country_question(session), session).await?;
-        let (place, ca) = (JoinKind::New { keyed: !args.off_site }, &args.ca.open_for_signing(session)?);
+        let place = JoinKind::New { keyed: !args.off_site };
+        let ca = &args.ca.open_for_signing(session)?;
         let admission = Admission { session, ca, name, place, country };
         if let Some(files) = files {
             let (report, has_changed) = request_file::run(&admission, files, Duration::from_hours(args.hours)).await?;
@@ -167,7 +168,8 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     if old.standing() == Standing::Leaving {
         // The old node has already been replaced, so a repeated command only follows its removal.
         let ReplaceArgs { reason, haste, confirm, ca, .. } = args;
-        let (node, dir) = (old.node_id.to_string(), ca.dir);
+        let node = old.node_id.to_string();
+        let dir = ca.dir;
         return removal::remove(RemoveArgs { node, reason, allow_fewer_voters: false, haste, confirm, dir }, session)
             .await;
     }
@@ -216,7 +218,8 @@ async fn replace_by_invitation(
     label: &str,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    let (lang, listed) = (session.out.lang, args.ca.open_for_listing());
+    let lang = session.out.lang;
+    let listed = args.ca.open_for_listing();
     let keys = ServerCertificates::find(session, vec![old.clone()], listed.as_ref()).await?;
     keys.print_list(session);
     // If the old node answers, this computer may be its server, and no new key may stay behind there.
@@ -280,7 +283,8 @@ async fn replace_by_request_file(
     let oldest = members.nodes.iter().find(|node| node.name == args.old && stays(node));
     let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
-    let (ca, lifetime) = (&args.ca.open_for_signing(session)?, Duration::from_hours(args.hours));
+    let ca = &args.ca.open_for_signing(session)?;
+    let lifetime = Duration::from_hours(args.hours);
     let answered_node = files.answered_node(session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
     let country = args.country.or(files.applicant.country.parse().ok());

@@ -109,7 +109,8 @@ pub(super) async fn run(
 ) -> Result<(Report, bool), Failure> {
     let (Admission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
     check_matches_request(admission, &files)?;
-    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (cluster, _) = session.admin()?;
+    let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     refuse_untrusted(ca, &leader).await?;
     let code = confirmation_code(
@@ -142,8 +143,8 @@ pub(super) async fn run(
     let mut report = catch_up::report(id, &leader_and_members(&cluster).await?.1);
     report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
-        let (until, flags) =
-            (session.zone.format_minute(until_ms, lang), if admission.is_keyed() { "" } else { " --off-site" });
+        let until = session.zone.format_minute(until_ms, lang);
+        let flags = if admission.is_keyed() { "" } else { " --off-site" };
         session.advise(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
     }
     Ok((report, has_changed))
@@ -156,7 +157,9 @@ async fn answer(
     answered_node: Option<u64>,
     lifetime: Duration,
 ) -> Result<(u64, bool, ApplyResponse), Failure> {
-    let (Admission { ca, name, .. }, applicant, now) = (admission, &files.applicant, SystemTime::now());
+    let Admission { ca, name, .. } = admission;
+    let applicant = &files.applicant;
+    let now = SystemTime::now();
     // The certificate of a node without an id, as in a join by hand, carries the answer's expiry under the CA's signature.
     let new_node = Request {
         identity: Identity::NewNode { cluster: ca.cluster().clone(), name: name.clone() },

@@ -157,7 +157,8 @@ impl MembershipOverview {
         let nodes: Vec<&NodeStanding> =
             self.members.nodes.iter().filter(|node| node.standing() != Standing::Removed || node.member).collect();
         let row = |node: &&NodeStanding| -> Vec<Cell> {
-            let (now, then) = (role_word(is(node)), role_word(after(node)));
+            let now = role_word(is(node));
+            let then = role_word(after(node));
             let (text, tone) = if now == then {
                 ("=".to_owned(), Tone::Plain)
             } else {

@@ -145,7 +145,8 @@ impl QuorumOverview {
     }
 
     fn summary(&self) -> Text {
-        let (answering, voters) = (self.answering_voters(), self.voters());
+        let answering = self.answering_voters();
+        let voters = self.voters();
         if self.has_quorum() {
             text!("cli-quorum-there", answering, voters)
         } else {

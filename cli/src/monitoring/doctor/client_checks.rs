@@ -54,7 +54,10 @@ fn client_finding(case: &str, verdict: CheckVerdict, about: &str, seen: Text, he
         Text::Message { values, .. } => values.iter().map(|(_, value)| value.english()).collect(),
         _ => Vec::new(),
     };
-    let (id, case, about, help) = (id.to_owned(), case.to_owned(), about.to_owned(), help.unwrap_or_default());
+    let id = id.to_owned();
+    let case = case.to_owned();
+    let about = about.to_owned();
+    let help = help.unwrap_or_default();
     Finding {
         id,
         case,
@@ -87,7 +90,8 @@ fn credentials(diagnostics: &Diagnostics) -> Vec<Finding> {
     let now = diagnostics.now_ms / 1_000;
     let of = |credential: &Credential| {
         let days = credential.not_after.saturating_sub(now).div_euclid(DAY_SECONDS);
-        let (file, mode) = (credential.file.clone(), credential.key_mode);
+        let file = credential.file.clone();
+        let mode = credential.key_mode;
         if mode & 0o077 != 0 {
             return client_finding(
                 "D31 exposed",

@@ -38,7 +38,8 @@ impl Status {
 
     pub(crate) fn claims_json(&self) -> Vec<Object> {
         let json = |claim: &Claim| {
-            let (why, help) = (claim.why().english(), claim.help().english());
+            let why = claim.why().english();
+            let help = claim.help().english();
             let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
             object! {
                 claim: &str = &claim.kind,
@@ -72,7 +73,8 @@ impl Status {
 }
 
 fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
-    let (first, age_ms) = (group[0], group.iter().map(|claim| claim.age_ms).max().unwrap_or(0));
+    let first = group[0];
+    let age_ms = group.iter().map(|claim| claim.age_ms).max().unwrap_or(0);
     let (mark, is_calm) = match first.status() {
         "holds" => ('●', true),
         "limit" => ('–', true),

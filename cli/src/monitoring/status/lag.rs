@@ -8,7 +8,8 @@ const TOLERANCE_MS: u64 = 1_000;
 /// A new leader overstates a member's lag while it still probes for the matching index. Returns `None` if the lag is not yet
 /// known.
 pub(super) fn behind_ms(member: &Member, own_index: u64, leader_index: u64) -> Option<u64> {
-    let (unnoticed, missing) = (own_index.saturating_sub(member.matched_index), leader_index.saturating_sub(own_index));
+    let unnoticed = own_index.saturating_sub(member.matched_index);
+    let missing = leader_index.saturating_sub(own_index);
     match member.behind_ms? {
         _ if unnoticed > 0 && missing <= 1 => Some(0),
         ms if unnoticed > missing && ms > TOLERANCE_MS => None,

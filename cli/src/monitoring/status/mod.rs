@@ -429,8 +429,8 @@ impl Status {
 
     /// Describes the maintenance of a member, if there is one.
     pub(crate) fn node_maintenance(&self, moment: &dyn Fn(i64) -> String) -> Option<Text> {
-        let (node, window) =
-            (self.node(self.leadership.maintained_node_id)?.name(), self.leadership.node_maintenance.as_ref()?);
+        let node = self.node(self.leadership.maintained_node_id)?.name();
+        let window = self.leadership.node_maintenance.as_ref()?;
         Some(text!("lead-node-maintained", node, until = moment(window.until_ms)))
     }
 

@@ -118,7 +118,9 @@ pub(super) async fn poll_with_computers(cluster: &Cluster, session: &Session) ->
 async fn poll_once(cluster: &Cluster, patience_min: Duration) -> Vec<StatusProbe> {
     let attempt_timeout = cluster.policy().attempt_timeout.max(patience_min);
     let cluster = &cluster.with_policy(RetryPolicy { attempt_timeout, ..cluster.policy().clone() });
-    let (nodes, began, policy) = (cluster.admin_nodes(), Instant::now(), cluster.policy());
+    let nodes = cluster.admin_nodes();
+    let began = Instant::now();
+    let policy = cluster.policy();
     let mut asked: Vec<_> = nodes
         .iter()
         .map(|node| StatusProbe {

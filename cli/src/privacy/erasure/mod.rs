@@ -93,10 +93,12 @@ enum Disposal {
 }
 
 pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let cluster = session.cluster_without_provisional()?;
+    let lang = session.out.lang;
     match command {
         ErasureCommand::List => {
-            let (privacy, (at, erasures)) = (cluster.privacy_state().await?, cluster.erasures().await?);
+            let privacy = cluster.privacy_state().await?;
+            let (at, erasures) = cluster.erasures().await?;
             session.print_list(&view::list(&session.formatter(), at.as_ref(), &privacy, &erasures))
         }
         ErasureCommand::Report { number, out } => report(number, out.as_deref(), &cluster, session).await,
@@ -165,7 +167,8 @@ async fn load_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, sessi
 }
 
 async fn declare_disposal(args: DestroyedArgs, fate: Disposal, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
+    let cluster = session.operator_cluster()?;
+    let lang = session.out.lang;
     let (what, text) = match args.node {
         Some(node) => (Phrase("node"), node),
         None => (Phrase("disk"), args.copy.unwrap_or_default()),
@@ -187,7 +190,8 @@ async fn declare_disposal(args: DestroyedArgs, fate: Disposal, session: &Session
 
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
 async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
-    let (erasures, mut places) = (cluster.erasures().await?.1, Vec::<ErasurePlace>::new());
+    let erasures = cluster.erasures().await?.1;
+    let mut places = Vec::<ErasurePlace>::new();
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
         for place in cluster.erasure_report(erasure.number).await?.places {
             if places.iter().all(|known| view::place_id(known) != view::place_id(&place)) {

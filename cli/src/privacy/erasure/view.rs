@@ -101,7 +101,8 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPriva
         };
         let [opened, ended] =
             [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
-        let (number, count) = (erasure.number.to_string(), erasure.patients.len().to_string());
+        let number = erasure.number.to_string();
+        let count = erasure.patients.len().to_string();
         [number, opened, lang.word(basis(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
     };
     let columns = vec![
@@ -323,7 +324,8 @@ pub(crate) mod samples {
                 ..place(PlaceKind::Disk, "/media/segundo", true)
             },
         ];
-        let (as_of, erasure) = (Some(sample_as_of()), Some(erased()));
+        let as_of = Some(sample_as_of());
+        let erasure = Some(erased());
         let signed =
             GetErasureReportResponse { as_of, erasure, places, restored_ms: SAMPLE_TIME_MS, ..Default::default() };
         let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));

@@ -209,7 +209,8 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         }
         IncidentCommand::Open(args) => return open(args, cluster, session).await,
         IncidentCommand::Show { number, out } => {
-            let (file, known) = (read(number, cluster).await?, actors::list_actors(cluster).await?);
+            let file = read(number, cluster).await?;
+            let known = actors::list_actors(cluster).await?;
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
             let lost = theft::lost_servers(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
             return session.print_list(&view::file(&session.formatter(), &file, lost.as_deref(), &known, &files));
@@ -244,9 +245,10 @@ async fn read(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResp
 
 async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let OpenArgs { title, known, practice, alert, write } = args;
-    let (known_ms, header) =
-        (known.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.write_header(&write)?);
-    let (id, alert) = (header.request_id.to_wire(), alert.unwrap_or_default());
+    let known_ms = known.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
+    let header = session.write_header(&write)?;
+    let id = header.request_id.to_wire();
+    let alert = alert.unwrap_or_default();
     let request = v1::OpenIncidentRequest { header: None, id, title, known_ms, practice, alert };
     let written = cluster.open_incident(&header, request).await?;
     show_change("incident.open", written.version, written.changed, cluster, session).await
@@ -264,7 +266,8 @@ async fn append_entry(
         Some("-") => input::read_stdin(TEXT_BYTES_MAX)?,
         text => text.unwrap_or_default().to_owned(),
     };
-    let (mut header, mut cluster) = (session.write_header(&args.write)?, cluster.clone());
+    let mut header = session.write_header(&args.write)?;
+    let mut cluster = cluster.clone();
     if matches!(step, Step::Scope(_)) {
         cluster = cluster.with_timeout();
         // A request that the caller may repeat keeps the deadline that follows from its flags.
@@ -286,7 +289,8 @@ async fn show_change(
     cluster: &ClusterCalls,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    let (lang, mut next) = (session.out.lang, Vec::new());
+    let lang = session.out.lang;
+    let mut next = Vec::new();
     if !session.out.format.is_json()
         && let Ok(file) = read(number, &cluster.with_fresh_reads()).await
         && let Some(incident) = &file.incident
@@ -311,13 +315,15 @@ impl ScopeArgs {
         }
         let known = if self.actor.is_empty() { Vec::new() } else { actors::list_actors(cluster).await? };
         let found = self.actor.iter().map(|name| actors::find(&known, name).map(|actor| actor.id.clone()));
-        let (actor_ids, lost_place) = (found.collect::<Result<_, _>>()?, self.lost.unwrap_or_default());
+        let actor_ids = found.collect::<Result<_, _>>()?;
+        let lost_place = self.lost.unwrap_or_default();
         Ok(Step::Scope(IncidentScope { actor_ids, from_ms, to_ms, lost_place, keys_lost: self.keys_lost }))
     }
 }
 
 async fn affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let (file, lang) = (to.map(NewFile::create).transpose()?, session.out.lang);
+    let file = to.map(NewFile::create).transpose()?;
+    let lang = session.out.lang;
     let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
     let Some(file) = file else { return session.print_list(&view::affected(lang, &patients)) };
     let name = file.write_and_persist(spreadsheets::affected_patients_csv(&patients).as_bytes())?;
@@ -351,7 +357,8 @@ fn draft(
         }
         drafts.push(view::Draft { recipient, text, file: path.map(|path| path.display().to_string()) });
     }
-    let (lang, is_practice) = (session.out.lang, file.incident.as_ref().is_some_and(|incident| incident.practice));
+    let lang = session.out.lang;
+    let is_practice = file.incident.as_ref().is_some_and(|incident| incident.practice);
     session.out.print_report(&view::drafts(lang, &drafts, &files))?;
     session.advise(&if is_practice {
         say!(lang, "privacy-practice-sends-nothing")

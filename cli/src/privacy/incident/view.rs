@@ -141,8 +141,10 @@ pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
 }
 
 pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
-    let (incident, omissions) = (file.incident.clone().unwrap_or_default(), omissions(lang, file));
-    let (number, mut lines) = (incident.number, Vec::new());
+    let incident = file.incident.clone().unwrap_or_default();
+    let omissions = omissions(lang, file);
+    let number = incident.number;
+    let mut lines = Vec::new();
     if incident.closed_ms != 0 {
         return omissions;
     }
@@ -233,7 +235,8 @@ pub(in crate::privacy) fn file(
     known: &[KnownActor],
     files: &SignedFiles,
 ) -> Report {
-    let (lang, incident) = (reader.lang, &file.incident.clone().unwrap_or_default());
+    let lang = reader.lang;
+    let incident = &file.incident.clone().unwrap_or_default();
     let time = |ms| reader.zone.format_minute_if_set(ms, lang);
     let texts = [
         (Phrase("privacy-incident"), incident.number.to_string()),
@@ -282,7 +285,8 @@ pub(in crate::privacy) fn file(
 
 pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
     let row = |patient: &AffectedPatient| {
-        let (born, phones) = (format_birth_date(&patient.birth_date, lang), patient.phones.join(", "));
+        let born = format_birth_date(&patient.birth_date, lang);
+        let phones = patient.phones.join(", ");
         [
             patient.name.clone(),
             born,

@@ -184,7 +184,8 @@ async fn adopt_certificates(
 
 /// Builds a CA record from the cluster's data, which has neither a certificate's start date nor its fingerprint.
 fn to_issued_record(serial: &str, identity: &str, not_after_ms: i64, marks: String) -> IssuedRecord {
-    let (not_after, life) = (not_after_ms / 1_000, i64::try_from(PROGRAM_LIFETIME.as_secs()).unwrap_or(0));
+    let not_after = not_after_ms / 1_000;
+    let life = i64::try_from(PROGRAM_LIFETIME.as_secs()).unwrap_or(0);
     IssuedRecord {
         serial: serial.to_owned(),
         identity: identity.to_owned(),

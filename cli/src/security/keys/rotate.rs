@@ -134,7 +134,9 @@ impl RotationRun<'_> {
 
     /// `abandoned` is an earlier proposal whose recovery key nobody has.
     async fn begin(&mut self, found: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
-        let (args, session, lang) = (self.args, self.session, self.session.out.lang);
+        let args = self.args;
+        let session = self.session;
+        let lang = self.session.out.lang;
         self.approve_units(found)?;
         let computers: Vec<String> =
             computer::list_active_computers(self.cluster).await?.into_iter().map(|one| one.name).collect();
@@ -158,8 +160,8 @@ impl RotationRun<'_> {
         if let Some(abandoned) = abandoned {
             cancel(abandoned, self.cluster, session).await?;
         }
-        let (recovery_key, RotateArgs { ca_drive_lost, not_exposed, .. }) =
-            (self.recovery_keys.former.clone().unwrap_or_default(), args);
+        let recovery_key = self.recovery_keys.former.clone().unwrap_or_default();
+        let RotateArgs { ca_drive_lost, not_exposed, .. } = args;
         let request = ProposeRotationRequest {
             paper: recovery_key,
             stick_lost: *ca_drive_lost,
@@ -255,7 +257,8 @@ impl RotationRun<'_> {
 
     /// Returns when the rotation is done, or when further waiting is pointless.
     async fn wait_until_switched(&self, id: &[u8]) -> Result<(Keys, Rotation), Failure> {
-        let (session, until) = (self.session, Instant::now() + CONFIRMATION_WAIT_MAX);
+        let session = self.session;
+        let until = Instant::now() + CONFIRMATION_WAIT_MAX;
         let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
         let mut is_told = false;
         let waiting = async {

@@ -144,8 +144,9 @@ fn checklist(reader: &Formatter<'_>, keys: &Keys, rotation: &Rotation, ca_drive:
             say!(lang, "keys-change-key-files"),
         ]);
     }
-    let (people, nodes, copies) =
-        (keys.exposed_person_ids.len(), &rotation.unpurged_nodes, describe_outdated_backups(reader, rotation));
+    let people = keys.exposed_person_ids.len();
+    let nodes = &rotation.unpurged_nodes;
+    let copies = describe_outdated_backups(reader, rotation);
     left.extend((people > 0).then(|| say!(lang, "keys-reset-people", count = people)));
     left.extend((!nodes.is_empty()).then(|| say!(lang, "keys-nodes-purge", nodes = nodes.join(", "))));
     left.extend((!copies.is_empty()).then(|| say!(lang, "keys-attach-outdated", copies = copies.join("; "))));

@@ -24,7 +24,8 @@ impl<'a> LockView<'a> {
 
     /// A healthy server, or a stolen server whose keys were replaced, gets a verdict only if the user gave the time of a theft.
     pub(super) fn list(&self, servers: &[ComputerLock], since_ms: Option<i64>) -> Report {
-        let (lang, mut footer) = (self.lang, Vec::new());
+        let lang = self.lang;
+        let mut footer = Vec::new();
         for server in servers.iter().filter(|server| is_locked(server)) {
             if since_ms.is_some() {
                 footer.extend(self.verdict_since(server));
@@ -82,7 +83,9 @@ impl<'a> LockView<'a> {
 
     /// Says whether every unlock server has received the order.
     pub(super) fn outcome(&self, server: &ComputerLock, order: LockAction) -> String {
-        let (lang, name, is_heard) = (self.lang, &server.name, silent_unlock_servers(server).is_empty());
+        let lang = self.lang;
+        let name = &server.name;
+        let is_heard = silent_unlock_servers(server).is_empty();
         match order {
             LockAction::Block if is_heard && server.is_blocked => say!(lang, "lock-blocked", name),
             LockAction::Block => {
@@ -105,7 +108,8 @@ impl<'a> LockView<'a> {
 
     /// Says whether the server was unlocked again, with a caveat if its disk can be unlocked without the cluster.
     fn verdict_since(&self, server: &ComputerLock) -> Vec<String> {
-        let (lang, last_unlock_event) = (self.lang, self.zone.format_second(server.last_open_ms, self.lang));
+        let lang = self.lang;
+        let last_unlock_event = self.zone.format_second(server.last_open_ms, self.lang);
         // A removed server shows its node id, because its successor may have the same name.
         let name = match server.is_removed {
             true => format!("{} ({})", server.name, server.node_id),

@@ -59,7 +59,9 @@ struct SubjectArguments {
 }
 
 pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failure> {
-    let (ca, lang, now) = (args.ca.open_for_signing(session)?, session.out.lang, SystemTime::now());
+    let ca = args.ca.open_for_signing(session)?;
+    let lang = session.out.lang;
+    let now = SystemTime::now();
     let (request, file) = request(args, &ca)?;
     let is_managed = ca.is_protected() || request.terms.marks.leased;
     let leader = if is_managed { find_leader(&ca, session).await } else { None };
@@ -123,7 +125,8 @@ fn check_matches_existing_files(
     let paths = CredentialsPaths::in_directory(directory, name.as_str());
     let record = ca.record_of(&std::fs::read(paths.certificate).unwrap_or_default())?;
     let Some(record) = record.filter(|_| paths.key.exists()) else { return Ok(()) };
-    let (found, mut differences) = (Request::from_record(&record)?, Differences::default());
+    let found = Request::from_record(&record)?;
+    let mut differences = Differences::default();
     let names = |request: &Request| Vec::from_iter(request.names.iter().map(ToString::to_string)).join(",");
     differences.compare("--role, --unit", &found.identity, &asked.identity);
     differences.compare("--host", names(&found), names(asked));

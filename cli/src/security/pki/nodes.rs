@@ -54,7 +54,8 @@ impl NodeCertificates {
             Ok::<_, String>((status, certificate))
         });
         let asked = futures_util::future::join_all(asked).await;
-        let (mut responding, mut silent) = (Vec::<RespondingNode>::new(), Vec::new());
+        let mut responding = Vec::<RespondingNode>::new();
+        let mut silent = Vec::new();
         for (admin, answer) in cluster.admin_nodes().iter().zip(asked) {
             match answer {
                 Ok((status, certificate)) => {

@@ -22,7 +22,8 @@ pub(super) async fn cancel_work_of_revoked_operators(
     if operators.is_empty() {
         return Ok(());
     }
-    let (lang, calls) = (session.out.lang, session.cluster()?);
+    let lang = session.out.lang;
+    let calls = session.cluster()?;
     session.out.print_stderr(&say!(lang, "change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin()?.0.certificates().await?;

@@ -256,7 +256,8 @@ async fn identities_left_behind(
     ca: &CertificateAuthority,
     root: &Fingerprint,
 ) -> Result<Vec<String>, Failure> {
-    let (issued, known) = (ca.list()?, known_certificates(session).await?);
+    let issued = ca.list()?;
+    let known = known_certificates(session).await?;
     let mut left = not_renewed(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
     // A certificate that was signed for a web app counts only once the web app uses it.
     left.extend(
@@ -307,7 +308,8 @@ fn explain_operators(session: &Session, left: &[String]) {
 /// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
 /// this.
 async fn revoke_old(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
-    let (issued, root) = (ca.list()?, Some(ca.root().to_string()));
+    let issued = ca.list()?;
+    let root = Some(ca.root().to_string());
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
     if operator_certificate::own_certificate(session).is_none_or(|own| is_old(&own.serial)) {
         return Ok(());

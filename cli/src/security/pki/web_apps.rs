@@ -70,7 +70,9 @@ pub(super) async fn web_apps_under_old_root<'a>(
     ca: &CertificateAuthority,
     root: &Fingerprint,
 ) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedRecord)>, Failure> {
-    let (issued, now, root) = (ca.list()?, unix_seconds(SystemTime::now()), Some(root.to_string()));
+    let issued = ca.list()?;
+    let now = unix_seconds(SystemTime::now());
+    let root = Some(root.to_string());
     let old = connected_web_apps(nodes).await.into_iter().filter_map(|(node, web_app)| {
         let fingerprint = Fingerprint::from_bytes(&web_app.fingerprint)?.to_string();
         let record = issued.iter().find(|record| record.fingerprint == fingerprint)?;
@@ -85,7 +87,8 @@ pub(super) async fn renew(
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
 ) -> Result<Vec<InstallResult>, Failure> {
-    let (until, root) = (Instant::now() + RENEWAL_TIME_MAX, ca.root());
+    let until = Instant::now() + RENEWAL_TIME_MAX;
+    let root = ca.root();
     let name = |node: &RespondingNode| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
     // Keyed by the serial number of the old certificate.
     let mut done: BTreeMap<String, InstallResult> = BTreeMap::new();

@@ -59,7 +59,8 @@ impl Cluster {
             ..file.description.clone()
         };
         // The outbox calls stay with one node, even if the upload fails over.
-        let (node, at) = (self.with_own_failover(), self.current());
+        let node = self.with_own_failover();
+        let at = self.current();
         for _ in 0..=RESTARTS_MAX {
             if !node.accepts_outbox_files(&description).await? {
                 // If that question has found the node silent, the upload need not find it again.

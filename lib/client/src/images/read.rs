@@ -58,8 +58,10 @@ impl Cluster {
     ) -> Result<v1::ImageHeader, ReadError> {
         use v1::read_image_response::Part as Piece;
         let mut first: Option<v1::ImageHeader> = None;
-        let (mut done, mut sha256) = (0_u64, Sha256::new());
-        let (mut moved_at, mut watchdog) = (Instant::now(), Watchdog::new(self));
+        let mut done = 0_u64;
+        let mut sha256 = Sha256::new();
+        let mut moved_at = Instant::now();
+        let mut watchdog = Watchdog::new(self);
         loop {
             let rest = first.as_ref().map(|header| v1::ReadImageRequest {
                 offset: header.offset + done,
@@ -150,7 +152,8 @@ impl Cluster {
             })
             .await?;
         let path = directory.join(name(&header));
-        let (last, into) = (path.clone(), directory.to_owned());
+        let last = path.clone();
+        let into = directory.to_owned();
         let keeping = plantao_net::system::work::blocking(move || persist(&file, &temporary, &last, &into, replace));
         keeping.await.map_err(|error| ReadError::Sink(io::Error::other(error)))?.map_err(ReadError::Sink)?;
         Ok((path, header))

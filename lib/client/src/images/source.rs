@@ -156,7 +156,8 @@ impl HashingReader {
     }
 
     async fn hash_next(&mut self, length: u64) -> Result<Bytes, SourceError> {
-        let (source, from) = (Arc::clone(&self.source), self.hashed);
+        let source = Arc::clone(&self.source);
+        let from = self.hashed;
         let mut hasher = self.hasher.take().unwrap_or_default();
         let reading = move || {
             let chunk = source.read(from, usize::try_from(length).map_err(io::Error::other)?)?;

@@ -100,7 +100,8 @@ fn is_whole_heic(file: &mut BlockReader<'_>) -> io::Result<bool> {
 /// A file that does not parse as DICOM counts as complete, so that files from unusual devices are not refused.
 fn is_whole_dicom(file: &mut BlockReader<'_>) -> io::Result<bool> {
     const PIXELS: u32 = 0x7fe0_0010;
-    let (mut offset, end) = (if file.at(128)? == Some(*b"DICM") { 132 } else { 0 }, file.source.bytes());
+    let mut offset = if file.at(128)? == Some(*b"DICM") { 132 } else { 0 };
+    let end = file.source.bytes();
     let (mut syntax, mut last, mut depth) = (None, 0, 0_u32);
     while offset < end && (depth > 0 || last < PIXELS) {
         let Some(start) = file.at::<8>(offset)? else { return Ok(last == 0) };

@@ -339,7 +339,9 @@ impl<'a> Uploader<'a> {
 
     /// Sends chunks in one call for up to `SENDING_MAX`. Returns the upload's status if the node responded with it.
     async fn send(&mut self) -> Result<Option<v1::Upload>, PutError> {
-        let (at, first, upload) = (self.cluster.current(), self.next, self.upload.to_wire());
+        let at = self.cluster.current();
+        let first = self.next;
+        let upload = self.upload.to_wire();
         let channel = self.cluster.endpoint(at).channel(self.cluster.connection_index());
         let (tx, rx) = mpsc::channel(READ_AHEAD_CHUNKS);
         let chunks = self.cluster.request(ReceiverStream::new(rx));
@@ -386,7 +388,8 @@ impl<'a> Uploader<'a> {
         let chunk_of = upload.clone();
         let wrap =
             move |sequence, data| part(Part::Chunk(v1::UploadRequest { upload_id: chunk_of.clone(), sequence, data }));
-        let (last_header, bytes) = (self.cluster.new_header()?, self.source.bytes());
+        let last_header = self.cluster.new_header()?;
+        let bytes = self.source.bytes();
         let end = move |sha256: [u8; 32]| {
             let sha256 = sha256.to_vec().into();
             part(Part::Finish(v1::FinishUploadRequest { header: Some(last_header), upload_id: upload, sha256, bytes }))
@@ -439,7 +442,8 @@ impl<'a> Uploader<'a> {
         let begun = tokio::time::Instant::now();
         let call = self.watchdog.guard(&self.cluster, at, call);
         let mut call = pin!(async { call.await? });
-        let (first, count) = (self.next, self.source.chunk_count());
+        let first = self.next;
+        let count = self.source.chunk_count();
         let given = self.options.sha256;
         let (source, progress_sender) = (&mut self.source, self.progress_sender);
         let bytes = source.bytes();

@@ -90,7 +90,9 @@ impl Participants {
         let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
         // FHIR R5 names the patient in `subject`.
         let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
-        let (mut found, mut patients, mut unknown) = (Self::default(), Vec::new(), Vec::new());
+        let mut found = Self::default();
+        let mut patients = Vec::new();
+        let mut unknown = Vec::new();
         for (actor, role) in subject.into_iter().chain(actors) {
             let said = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
             match said.or_else(|| index.kind_of_actor(&actor, resource)).or(role).or_else(|| kind_of_name(&actor)) {

@@ -30,7 +30,8 @@ pub(super) fn read_consent(resource: &Resource<'_>, index: &ReferenceIndex, docu
     let period = period.unwrap_or_default().object();
     let start =
         [period.text("start"), fields.text("dateTime"), fields.text("date")].into_iter().find(|it| !it.is_empty());
-    let (valid_from, valid_until) = (start.as_deref().and_then(start_of), end_of(&period.text("end")));
+    let valid_from = start.as_deref().and_then(start_of);
+    let valid_until = end_of(&period.text("end"));
     let PurposeReading { mut purposes, is_in_words, is_unclear, assumed } = purposes(fields, &provision);
     let id = resource.id();
     let answer = match fields.text("status").as_ref() {

@@ -20,7 +20,8 @@ pub(super) fn patient(
     set_aside: &mut Vec<Problem>,
 ) -> Result<Patient, Fault> {
     let fields = &resource.fields;
-    let (id, name) = (resource.id()?, best_name(fields, name_of_patient).ok_or(NO_NAME)?);
+    let id = resource.id()?;
+    let name = best_name(fields, name_of_patient).ok_or(NO_NAME)?;
     let usual = fields.get("name").items().into_iter().find(|name| name.get("use").text() == "usual");
     let (cpfs, others): (Vec<_>, Vec<_>) = identifiers(fields).partition(Identifier::is_cpf);
     let mut or_set_aside = |value: Result<String, Fault>| {
@@ -78,17 +79,20 @@ pub(super) fn practitioner(
     index: &ReferenceIndex,
     document: Bytes,
 ) -> Result<Practitioner, Fault> {
-    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    let id = directory_id(resource)?;
+    let name = name(&resource.fields).ok_or(NO_NAME)?;
     Ok(Practitioner { unit: index.employer(resource, &id), id: DirectoryRef::Id(id), name, document })
 }
 
 pub(super) fn unit(resource: &Resource<'_>, document: Bytes) -> Result<Unit, Fault> {
-    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    let id = directory_id(resource)?;
+    let name = name(&resource.fields).ok_or(NO_NAME)?;
     Ok(Unit { id, name, is_declared: resource.standard == Some(Phase::Organizations), document })
 }
 
 pub(super) fn room(resource: &Resource<'_>, index: &ReferenceIndex, document: Bytes) -> Result<Room, Fault> {
-    let (id, name) = (directory_id(resource)?, name(&resource.fields).ok_or(NO_NAME)?);
+    let id = directory_id(resource)?;
+    let name = name(&resource.fields).ok_or(NO_NAME)?;
     let unit = index.unit(resource, "managingOrganization");
     Ok(Room { id, name, unit, is_declared: resource.standard == Some(Phase::Locations), document })
 }

@@ -85,7 +85,8 @@ pub(super) fn record(
     document: Bytes,
     set_aside: &mut Vec<Problem>,
 ) -> Result<Record, Fault> {
-    let (id, patient) = (resource.id()?, patient_of(resource, index)?);
+    let id = resource.id()?;
+    let patient = patient_of(resource, index)?;
     let date = written_extension_part(resource, "at", "valueInstant").or_else(|| first_date(&resource.fields));
     let authored = date.as_deref().and_then(start_of);
     if date.is_some() && authored.is_none() {

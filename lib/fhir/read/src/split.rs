@@ -165,7 +165,8 @@ impl Splitter<'_, '_> {
         self.consume(b'[');
         let mut has_refused = false;
         loop {
-            let (start, line) = (self.position(), self.line);
+            let start = self.position();
+            let line = self.line;
             match self.next_in_list()?.ok_or(StopReason::DamagedText(Fault::Truncated))? {
                 b']' => {
                     self.consume(b']');
@@ -187,7 +188,8 @@ impl Splitter<'_, '_> {
     }
 
     fn resource(&mut self, depth: usize) -> Result<BufferedResource, StopReason> {
-        let (start, line) = (self.position(), self.line);
+        let start = self.position();
+        let line = self.line;
         self.first_line = line;
         let mut is_emptied = false;
         let mut nesting = Nesting::default();
@@ -345,7 +347,8 @@ impl Splitter<'_, '_> {
             let available = self.text.fill_buf().map_err(StopReason::Io)?;
             let available = &available[..available.len().min(LINE_BYTES_MAX)];
             let length = available.iter().position(|byte| stops(*byte)).unwrap_or(available.len());
-            let (stop, is_over) = (available.get(length).copied(), available.is_empty());
+            let stop = available.get(length).copied();
+            let is_over = available.is_empty();
             self.buffer.extend_from_slice(&available[..length]);
             self.text.consume(length);
             if stop.is_some() || is_over {

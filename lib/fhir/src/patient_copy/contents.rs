@@ -189,17 +189,16 @@ impl CopyContents {
         earlier: &[v1::EarlierVersion],
         archive: &mut ZipStream,
     ) -> Result<(), ExportError> {
-        let (own, unit) = (parse_id(&patient.id)?, self.directory.use_unit(&patient.unit_id)?);
+        let own = parse_id(&patient.id)?;
+        let unit = self.directory.use_unit(&patient.unit_id)?;
         if self.group.is_empty() {
             self.group = std::iter::once(&patient.id)
                 .chain(&patient.duplicate_ids)
                 .map(|it| parse_id(it))
                 .collect::<Result<_, _>>()?;
             self.directory.home_zone = self.directory.place(unit).zone.clone();
-            let (who, made) = (
-                patients::displayed_demographics(patient),
-                readable::format_time(self.made_ms, &self.directory.home_zone),
-            );
+            let who = patients::displayed_demographics(patient);
+            let made = readable::format_time(self.made_ms, &self.directory.home_zone);
             self.about = format!("{} · cópia feita em {made} · pedido {}", patients::display_name(&who), self.number);
         } else if !self.group.contains(&own) {
             self.own(&patient.merged_into_id)?;
@@ -232,8 +231,9 @@ impl CopyContents {
         archive: &mut ZipStream,
     ) -> Result<(), ExportError> {
         let slot = booking.slot.clone().unwrap_or_default();
-        let (unit, practitioner, room) =
-            (self.directory.use_unit(&slot.unit_id)?, parse_id(&slot.practitioner_id)?, parse_id(&slot.room_id)?);
+        let unit = self.directory.use_unit(&slot.unit_id)?;
+        let practitioner = parse_id(&slot.practitioner_id)?;
+        let room = parse_id(&slot.room_id)?;
         self.directory.used.extend([(practitioner, EntryKind::Practitioner), (room, EntryKind::Room { unit })]);
         let version = crate::Booking {
             patient: self.own(&booking.patient_id)?,
@@ -259,7 +259,8 @@ impl CopyContents {
     }
 
     fn add_consent(&mut self, consent: &v1::Consent, archive: &mut ZipStream) -> Result<(), ExportError> {
-        let (own, unit) = (parse_id(&consent.id)?, self.directory.use_unit(&consent.unit_id)?);
+        let own = parse_id(&consent.id)?;
+        let unit = self.directory.use_unit(&consent.unit_id)?;
         let row = crate::Consent {
             patient: self.own(&consent.patient_id)?,
             purposes: &Vec::from_iter(consent.purposes()),
@@ -300,7 +301,8 @@ impl CopyContents {
         let body = body(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
         self.medicines.remove(&head.id);
         if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
-            let (title, has_ended) = (summary.title.clone(), summary.has_ended);
+            let title = summary.title.clone();
+            let has_ended = summary.has_ended;
             let brief =
                 readable::RecordSummary { title, has_ended, facts: summary.facts.clone(), ..Default::default() };
             self.medicines.insert(head.id.clone(), (head.clone(), brief));
@@ -328,8 +330,9 @@ impl CopyContents {
     }
 
     fn add_file(&mut self, file: &v1::Image, archive: &mut ZipStream) -> Result<(), ExportError> {
-        let (own, patient, unit) =
-            (parse_id(&file.id)?, self.own(&file.patient_id)?, self.directory.use_unit(&file.unit_id)?);
+        let own = parse_id(&file.id)?;
+        let patient = self.own(&file.patient_id)?;
+        let unit = self.directory.use_unit(&file.unit_id)?;
         let (path, count) = match file.media_type() {
             v1::MediaType::Document => {
                 (format!("documentos/{own}.{}", document_extension(&file.name)), &mut self.summary.documents)
@@ -411,7 +414,8 @@ impl Directory {
     /// Returns the FHIR resources of the used entries, each with the name of its list.
     fn resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
         self.used.iter().map(|(id, used)| {
-            let (name, id) = (self.name(*id), id.to_string());
+            let name = self.name(*id);
+            let id = id.to_string();
             match used {
                 EntryKind::Unit => ("organizations", crate::organization(&id, name, &[])),
                 EntryKind::Practitioner => ("practitioners", crate::practitioner(&id, name, &[])),

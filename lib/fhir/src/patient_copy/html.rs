@@ -138,8 +138,9 @@ impl Section {
             1 => (format!("{name}.html"), (*title).to_owned()),
             part => (format!("{name}-{part}.html"), format!("{title}, parte {part}")),
         };
-        let (mut top, mut bottom, mut items) =
-            (Html::page(&title, subtitle), Html::default(), std::mem::take(&mut self.waiting));
+        let mut top = Html::page(&title, subtitle);
+        let mut bottom = Html::default();
+        let mut items = std::mem::take(&mut self.waiting);
         top.markup("<nav>").link("index.html", "Voltar ao início").markup("</nav>\n<main>").element("p", explanation);
         if items.is_empty() {
             top.element("p", "Nada consta.");

@@ -161,7 +161,8 @@ impl CopyExport<'_> {
 
     async fn read_items(&mut self) -> Result<CopyContents, ExportError> {
         let mut contents = CopyContents::new(self.number, jiff::Timestamp::now().as_millisecond());
-        let (cluster, mut page_token) = (self.cluster.patiently(), Bytes::new());
+        let cluster = self.cluster.patiently();
+        let mut page_token = Bytes::new();
         for _ in 0..PAGES_MAX {
             let request = v1::ReadCopyRequest { read: Some(LINEARIZABLE), number: self.number, page_token };
             let page = cluster.read_copy(request).await?;

@@ -149,7 +149,8 @@ pub(super) fn index(
 }
 
 pub(super) fn registration(patient: &v1::Patient, earlier: &[v1::EarlierVersion], place: &UnitContext<'_>) -> Html {
-    let (mut html, who) = (Html::default(), patient.demographics.clone().unwrap_or_default());
+    let mut html = Html::default();
+    let who = patient.demographics.clone().unwrap_or_default();
     let title =
         if patient.merged_into_id.is_empty() { "Cadastro principal" } else { "Cadastro unificado ao principal" };
     add_person(html.markup("<article>").element("h2", title), &who).fact("Unidade: ", place.name);
@@ -178,7 +179,8 @@ pub(super) fn earlier_booking(
     practitioner: &str,
     room: &str,
 ) -> Html {
-    let (mut html, start_ms) = (Html::default(), version.slot.as_ref().map_or(0, |slot| slot.start_ms));
+    let mut html = Html::default();
+    let start_ms = version.slot.as_ref().map_or(0, |slot| slot.start_ms);
     let when = format!("↳ versão anterior: {}", format_time(start_ms, place.zone));
     let state =
         format!("{}, em {}", readable::booking_state(version.state()), format_time(version.written_ms, place.zone));
@@ -187,7 +189,8 @@ pub(super) fn earlier_booking(
 }
 
 pub(super) fn booking(booking: &v1::Appointment, place: &UnitContext<'_>, practitioner: &str, room: &str) -> Html {
-    let (mut html, slot) = (Html::default(), booking.slot.clone().unwrap_or_default());
+    let mut html = Html::default();
+    let slot = booking.slot.clone().unwrap_or_default();
     let when =
         format!("{} às {}", format_time(slot.start_ms, place.zone), civil(slot.end_ms, place.zone).strftime("%H:%M"));
     let state = readable::booking_state(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
@@ -224,7 +227,8 @@ impl Version {
     fn add_to(&self, html: &mut Html, zone: &TimeZone) {
         let v1::RecordHead { version, made_ms, written_ms, withdrawn, .. } = self.head;
         // A version from a cut-off unit reached the cluster later than it was written.
-        let (at, by) = (format_time(if made_ms == 0 { written_ms } else { made_ms }, zone), author(&self.author_name));
+        let at = format_time(if made_ms == 0 { written_ms } else { made_ms }, zone);
+        let by = author(&self.author_name);
         let note = match (withdrawn, version) {
             (true, _) => format!("Retirado do prontuário em {at} por {by}"),
             (_, 1) => format!("Registrado em {at} por {by}"),
@@ -250,7 +254,8 @@ pub(super) fn record(current: &Version, earlier: &[Version], place: &UnitContext
 }
 
 pub(super) fn consent(consent: &v1::Consent, place: &UnitContext<'_>, body: &Html) -> Html {
-    let (mut html, purposes) = (Html::default(), consent.purposes().map(readable::purpose).collect::<Vec<_>>());
+    let mut html = Html::default();
+    let purposes = consent.purposes().map(readable::purpose).collect::<Vec<_>>();
     let title = format!("{} · {} · {}", place.when(consent.valid_from_ms), purposes.join(", "), place.name);
     let until = if consent.valid_until_ms == 0 {
         "sem prazo".to_owned()
@@ -268,7 +273,8 @@ pub(super) fn consent(consent: &v1::Consent, place: &UnitContext<'_>, body: &Htm
 }
 
 pub(super) fn file(file: &v1::Image, path: &str, place: &UnitContext<'_>) -> Html {
-    let (mut html, kind) = (Html::default(), say!(Lang::PtBr, "audit-key", key = file.kind));
+    let mut html = Html::default();
+    let kind = say!(Lang::PtBr, "audit-key", key = file.kind);
     let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };
     let title = format!("{} · {class}: {kind} · {}", place.when(file.taken_ms), place.name);
     html.markup("<article>")

@@ -40,7 +40,8 @@ impl<T> Medicine<T> {
             }
         }
         let medicines = groups.into_iter().filter_map(|(_, state_label, newest, older)| {
-            let (is_stopped, open) = (of(&newest).1.has_ended, older.iter().filter(|has_ended| !**has_ended).count());
+            let is_stopped = of(&newest).1.has_ended;
+            let open = older.iter().filter(|has_ended| !**has_ended).count();
             let remark = match (is_stopped, open) {
                 (true, 0) => return None,
                 (true, _) => "os registros divergem: um mais antigo ainda o dá como em uso".to_owned(),
@@ -58,7 +59,8 @@ impl<T> Medicine<T> {
 
 /// Strips the dose, so "Sertralina 50 mg" becomes "sertralina". A number without a unit is part of the name, as in "Ômega 3".
 fn without_dose(title: &str) -> String {
-    let (key, is_number) = (key(title), |state_label: &&str| state_label.starts_with(|c: char| c.is_ascii_digit()));
+    let key = key(title);
+    let is_number = |state_label: &&str| state_label.starts_with(|c: char| c.is_ascii_digit());
     let words = Vec::from_iter(key.split(' '));
     let is_unit = |state_label: &str| UNITS.contains(&state_label.trim_start_matches(|c: char| c.is_ascii_digit()));
     let unit = (1..words.len()).find(|at| is_unit(words[*at]) && words[at - 1..=*at].iter().any(is_number));

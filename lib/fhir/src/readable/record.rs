@@ -269,7 +269,8 @@ impl SummaryBuilder<'_> {
 
     /// Adds a question with its answers, and then its nested questions.
     fn read_question(&mut self, item: &Value) {
-        let (mut item, mut below) = (item.clone(), Vec::new());
+        let mut item = item.clone();
+        let mut below = Vec::new();
         below.extend(take_items(&mut item));
         for answer in item.get_mut("answer").and_then(Value::as_array_mut).into_iter().flatten() {
             below.extend(take_items(answer));

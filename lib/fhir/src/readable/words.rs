@@ -7,7 +7,8 @@ use std::sync::LazyLock;
 type Section = HashMap<&'static str, (usize, &'static str)>;
 
 static WORDS: LazyLock<HashMap<&str, Section>> = LazyLock::new(|| {
-    let (mut words, mut section) = (HashMap::<_, HashMap<_, _>>::new(), "");
+    let mut words = HashMap::<_, HashMap<_, _>>::new();
+    let mut section = "";
     for (place, line) in include_str!("words.txt").lines().enumerate().filter(|(_, line)| !line.starts_with('#')) {
         if let Some((key, told)) = line.split_once('=') {
             words.entry(section).or_default().insert(key.trim(), (place, told.trim()));

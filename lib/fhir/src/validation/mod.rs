@@ -67,7 +67,10 @@ fn members_of_resource(fields: &Object<'_>) -> Option<&'static [Member]> {
 
 /// Limits the nesting depth and the number of values, which bounds the time and memory of all later steps.
 fn check_size_limits(text: &str) -> Result<(), ValidationError> {
-    let (mut bytes, mut is_in_string, mut depth, mut values) = (text.bytes(), false, 0_usize, 0);
+    let mut bytes = text.bytes();
+    let mut is_in_string = false;
+    let mut depth = 0_usize;
+    let mut values = 0;
     while let Some(byte) = bytes.next() {
         match byte {
             b'\\' => _ = bytes.next(),
@@ -122,7 +125,8 @@ fn check_member(value: Json<'_>, member: &Member, type_name: &str) -> Result<(),
 
 fn check_value(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), ValidationError> {
     if let Some(codes) = type_name.strip_prefix('=') {
-        let (code, mut known) = (value.text(), codes.split('|'));
+        let code = value.text();
+        let mut known = codes.split('|');
         return if known.any(|one| one == code) { Ok(()) } else { malformed(format!("must be one of {codes}")) };
     }
     if type_name.starts_with(char::is_lowercase) {
@@ -134,7 +138,8 @@ fn check_value(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), 
 }
 
 fn is_primitive(value: Json<'_>, type_name: &str) -> bool {
-    let (raw, text) = (value.raw(), value.text());
+    let raw = value.raw();
+    let text = value.text();
     match type_name {
         "boolean" => matches!(raw, "true" | "false"),
         "decimal" => raw.parse().is_ok_and(f64::is_finite),

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 static SHAPES: LazyLock<HashMap<&str, Vec<Member>>> = LazyLock::new(|| {
-    let (mut shapes, mut current) = (HashMap::<_, Vec<_>>::new(), "");
+    let mut shapes = HashMap::<_, Vec<_>>::new();
+    let mut current = "";
     for word in include_str!("shapes.txt").lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace)
     {
         match word.split_once(':') {

@@ -77,7 +77,8 @@ async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_pause
         waiting.retain(|(_, reply)| !reply.is_closed());
         while calls.len() < pace.calls_max(Instant::now()) && !waiting.is_empty() {
             let (count, bytes) = count_fitting(waiting.iter().map(|(write, _)| write.encoded_len()), pace.bytes_max());
-            let (batch, mut is_paused) = (waiting.drain(..count).collect(), is_paused.clone());
+            let batch = waiting.drain(..count).collect();
+            let mut is_paused = is_paused.clone();
             calls.push(async move {
                 drop(is_paused.wait_for(|is_paused| !is_paused).await.map(drop));
                 send(cluster, batch, bytes).await

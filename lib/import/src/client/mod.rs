@@ -259,7 +259,9 @@ impl ImportClient {
 
     /// Notes that the label of `finding` leads to `patient`, unless the cluster already knows that.
     pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
-        let (import_id, label_id, patient_id) = (self.id.to_wire(), finding.id.clone(), patient.to_wire());
+        let import_id = self.id.to_wire();
+        let label_id = finding.id.clone();
+        let patient_id = patient.to_wire();
         if label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
             let request = v1::NoteLabelRequest { header: None, import_id, label_id, patient_id };
             self.write(|cluster| cluster.note_label(request)).await?;

@@ -37,8 +37,8 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
     let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
     let mut labels = Vec::from_iter(numbers.chain([&document["id"]]).filter_map(Value::as_str).map(str::to_owned));
-    let (name, phone) =
-        (key(&who.name), String::from_iter(who.phones.iter().take(1).flat_map(|it| it.matches(char::is_numeric))));
+    let name = key(&who.name);
+    let phone = String::from_iter(who.phones.iter().take(1).flat_map(|it| it.matches(char::is_numeric)));
     for other in [&who.birth_date, &who.cpf, &phone, ""] {
         let label = content_label("patient", &[name.as_bytes(), other.as_bytes()]);
         labels.extend([&who.cpf, &phone].map(|more| content_label("patient", &[label.as_bytes(), more.as_bytes()])));
@@ -100,7 +100,8 @@ impl ImportRun<'_> {
     /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
     pub(crate) async fn apply_carried(&mut self, stage: Stage) -> Result<(), HaltReason> {
         let Some(part) = self.export.carried_part() else { return Ok(()) };
-        let ((sender, mut lines), export) = (mpsc::channel(COMPARED_MAX), Arc::clone(&self.export));
+        let (sender, mut lines) = mpsc::channel(COMPARED_MAX);
+        let export = Arc::clone(&self.export);
         let reader = tokio::task::spawn_blocking(move || {
             export.visit_lines(part, &mut |number, line| {
                 let line = serde_json::from_slice::<CarriedLine>(line).ok();
@@ -113,7 +114,8 @@ impl ImportRun<'_> {
                 }
             })
         });
-        let (mut batch, mut place) = (LineBatch::default(), ExportPosition { part, line: 0 });
+        let mut batch = LineBatch::default();
+        let mut place = ExportPosition { part, line: 0 };
         let mut removed = RemovedItems::default();
         while let Some((line, carried)) = lines.recv().await {
             place.line = line;
@@ -167,7 +169,8 @@ impl ImportRun<'_> {
         match carried {
             CarriedLine::Cluster { .. } | CarriedLine::Withdrawn { .. } | CarriedLine::Undone { .. } => {}
             CarriedLine::Zone { unit, zone: name } => {
-                let (unit, zone) = (self.resolve_carried_unit(&unit)?, SourceZone::named(&name).ok_or(Fault::Damaged)?);
+                let unit = self.resolve_carried_unit(&unit)?;
+                let zone = SourceZone::named(&name).ok_or(Fault::Damaged)?;
                 if self.directory.zones.insert(unit, zone).is_none() {
                     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
                     client
@@ -180,8 +183,8 @@ impl ImportRun<'_> {
                 drop(self.file_resources.insert(id(&file)?, document.into()))
             }
             CarriedLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
-                let (kind, resource) =
-                    (if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner }, id(&resource)?);
+                let kind = if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner };
+                let resource = id(&resource)?;
                 let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
                 let block = v1::Block { id: id(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
                 batch.blocks.push(PendingBlock::new(
@@ -207,7 +210,8 @@ impl ImportRun<'_> {
                 }
             }
             CarriedLine::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
-                let (label, origin) = (label.unwrap_or_default(), origin(&kind, &item, source, &brought)?);
+                let label = label.unwrap_or_default();
+                let origin = origin(&kind, &item, source, &brought)?;
                 batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
             }
             CarriedLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {

@@ -49,7 +49,8 @@ impl ImportRun<'_> {
         &mut self,
         RemovedItems { items, mut imports }: RemovedItems,
     ) -> Result<(), Error> {
-        let (client, mut page) = (self.client, v1::Page::default());
+        let client = self.client;
+        let mut page = v1::Page::default();
         while !imports.is_empty() {
             let request = v1::ListImportsRequest { read: Some(client.read), page: Some(page.clone()) };
             let here = client.cluster.list_imports(request).await?;

@@ -26,7 +26,8 @@ pub enum HeaderMatch {
 impl HeaderMatch {
     /// Compares a header with the patient's civil and social names, and returns the better match.
     pub fn compare(header: &PatientRef, patient: &Demographics) -> Self {
-        let (cpf, birth_date) = (values::cpf(&patient.cpf).unwrap_or_default(), &patient.birth_date);
+        let cpf = values::cpf(&patient.cpf).unwrap_or_default();
+        let birth_date = &patient.birth_date;
         let called = |name: &str| PatientRef {
             name: name.to_owned(),
             birth_date: birth_date.clone(),

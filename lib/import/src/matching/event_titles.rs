@@ -69,7 +69,8 @@ impl ImportRun<'_> {
         title: &str,
         guess: Option<&PatientRef>,
     ) -> Result<(), ItemError> {
-        let (title, guess) = (values::key(title), guess.map(|who| values::key(&who.name)).unwrap_or_default());
+        let title = values::key(title);
+        let guess = guess.map(|who| values::key(&who.name)).unwrap_or_default();
         let words: Vec<&str> = title.split(' ').filter(|word| !names::has_dangling_particle(word)).collect();
         let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);
         for pair in words.windows(2).filter(|pair| may_begin_name(pair[0])).map(|pair| pair.join(" ")) {

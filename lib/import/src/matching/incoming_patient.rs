@@ -224,7 +224,8 @@ impl IncomingPatient {
         }
         let stored = client.patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
-        let (persona, known) = (PersonIdentity::from_values(&self.who), PersonIdentity::from_values(&theirs));
+        let persona = PersonIdentity::from_values(&self.who);
+        let known = PersonIdentity::from_values(&theirs);
         let under_id =
             if is_uuid(&self.qualified_label) { identity::compare_same_uuid } else { identity::compare_same_id };
         let mut agreement = under_id(&persona, &known);
@@ -296,7 +297,8 @@ impl IncomingPatient {
     }
 
     async fn second_registration(&self, client: &ImportClient) -> Result<v1::ItemFinding, ItemError> {
-        let (name, who) = (key(&self.who.name), &self.who);
+        let name = key(&self.who.name);
+        let who = &self.who;
         let parts = [
             self.qualified_label.as_bytes(),
             name.as_bytes(),
@@ -395,7 +397,8 @@ impl IncomingPatient {
         if !finding.cpf_holder_id.is_empty() {
             self.set_cpf_aside();
         }
-        let (mut ours, theirs) = (self.who.clone(), stored.demographics.unwrap_or_default());
+        let mut ours = self.who.clone();
+        let theirs = stored.demographics.unwrap_or_default();
         let speaks_of_death = String::from_utf8_lossy(&ours.document).contains("\"deceased");
         let death = plantao_client::patients::death_date(&theirs).filter(|_| !speaks_of_death);
         ours.death = death.map(|day| {
@@ -436,7 +439,9 @@ impl IncomingPatient {
     }
 
     async fn register(&mut self, client: &ImportClient, id: Id) -> ItemOutcome {
-        let (patient_id, unit_id, demographics) = (id.to_wire(), self.unit.to_wire(), Some(self.who.clone()));
+        let patient_id = id.to_wire();
+        let unit_id = self.unit.to_wire();
+        let demographics = Some(self.who.clone());
         let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
         let change = match client.write_batched(Write::RegisterPatient(request)).await? {
             Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => ItemChange::Unchanged,

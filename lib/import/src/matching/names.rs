@@ -101,7 +101,8 @@ fn same_word(one: &str, other: &str) -> bool {
     match (broken.split_once(LOST), broken.rsplit_once(LOST)) {
         (Some((before, _)), Some((_, after))) => {
             // Each lost letter has become one or two replacement characters.
-            let (marks, chars) = (broken.matches(LOST).count(), broken.chars().count());
+            let marks = broken.matches(LOST).count();
+            let chars = broken.chars().count();
             before.len() + after.len() >= 2
                 && whole.starts_with(before)
                 && whole.ends_with(after)

@@ -128,8 +128,8 @@ impl ImportRun<'_> {
     ) -> Result<(), ItemError> {
         let texts = Vec::from_iter(cells.iter().map(|(_, text)| text.as_str()));
         let listed: Vec<_> = texts.iter().flat_map(|text| self.patient_index.named_by(text)).collect();
-        let (is_listed, mut named) =
-            (!listed.is_empty(), Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart())));
+        let is_listed = !listed.is_empty();
+        let mut named = Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart()));
         let has_own = |named: &[ChartRef]| named.iter().any(|chart| chart.patient == own.patient);
         for text in &texts {
             if !has_own(&named) {

@@ -143,7 +143,8 @@ impl PatientIndex {
         patient: &Patient,
         is_replaced: bool,
     ) -> Option<ExportPosition> {
-        let (persona, document) = (PersonIdentity::from_row(patient), short_digest(&[&patient.document]));
+        let persona = PersonIdentity::from_row(patient);
+        let document = short_digest(&[&patient.document]);
         let number = u32::try_from(self.members.len()).ok()?;
         let start = u32::try_from(self.names.len()).ok()?;
         let names = start..start.checked_add(u32::try_from(persona.names.len()).ok()?)?;
@@ -338,7 +339,8 @@ impl PatientIndex {
 
     /// Like [`Self::find_patient`], for a number that may be an id or a chart number, as in the name of a folder.
     pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Result<Option<&IndexedPatient>, UncertainPatient> {
-        let (by_id, reference) = (self.find(who, Phones::default()), PersonIdentity::from_reference(who));
+        let by_id = self.find(who, Phones::default());
+        let reference = PersonIdentity::from_reference(who);
         let by_chart = self.get(KeyKind::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());
         match (by_id, by_chart.map(|holder| self.verify_holder(who, &reference, holder))) {
             (Ok(Some(one)), Some(Ok(other))) if one.place != other.place => Err(uncertain_among(&[one, other])),

@@ -134,10 +134,12 @@ impl ImportRun<'_> {
         need: LookupPurpose,
         unit: Id,
     ) -> Result<ChartRef, ItemError> {
-        let (name, seen) = (key(&who.name), self.seen_phones.of(who));
+        let name = key(&who.name);
+        let seen = self.seen_phones.of(who);
         let label =
             content_label("agenda", &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()]);
-        let (named, reference) = (self.labels.qualify(&label), PersonIdentity::from_reference(who));
+        let named = self.labels.qualify(&label);
+        let reference = PersonIdentity::from_reference(who);
         let doubt = |chart| {
             UncertainPatient { likeliest: Some(chart), ..UncertainPatient::new(Fault::OtherPatient, Some(chart)) }
                 .into()
@@ -241,9 +243,11 @@ impl ImportRun<'_> {
 
     /// Checks the patient to whom a number or a CPF leads against the reference's other values.
     async fn verify_holder(&self, who: &PatientRef, holder: &v1::Patient) -> Result<ChartRef, ItemError> {
-        let (reference, persona, own) =
-            (PersonIdentity::from_reference(who), PersonIdentity::from_stored(holder), chart_of_stored(holder)?);
-        let (weight, evidence) = (identity::weigh_reference(&reference, &persona), reference.compare(&persona));
+        let reference = PersonIdentity::from_reference(who);
+        let persona = PersonIdentity::from_stored(holder);
+        let own = chart_of_stored(holder)?;
+        let weight = identity::weigh_reference(&reference, &persona);
+        let evidence = reference.compare(&persona);
         if weight == ReferenceSupport::For {
             return Ok(own);
         }
@@ -284,7 +288,8 @@ impl ImportRun<'_> {
             }
             _ => self.search_name(&who.name).await?,
         };
-        let (reference, is_booking) = (PersonIdentity::from_reference(who), matches!(need, LookupPurpose::Booking(_)));
+        let reference = PersonIdentity::from_reference(who);
+        let is_booking = matches!(need, LookupPurpose::Booking(_));
         let personas: Vec<PersonIdentity<'_>> = found.patients.iter().map(PersonIdentity::from_stored).collect();
         let indexes = match identity::match_by_name(&reference, self.seen_phones.of(who), &personas) {
             // More than a page of names contain these words, usually because the name is a lone first name.
@@ -296,7 +301,8 @@ impl ImportRun<'_> {
             // Among all patients of a cluster, a partial name always fits somebody.
             NameMatch::Nobody | NameMatch::Partial(_) => return Err(UNKNOWN.into()),
             NameMatch::One(at) => {
-                let (evidence, one) = (reference.compare(&personas[at]), &found.patients[at]);
+                let evidence = reference.compare(&personas[at]);
+                let one = &found.patients[at];
                 let is_enough = is_booking || evidence.is_confirmed() || evidence.phone == Some(true);
                 let may_be_held = self.holds.lacks_patients
                     && !is_booking

@@ -72,7 +72,8 @@ struct Upload {
 
 impl ImportRun<'_> {
     pub(crate) async fn import_attachments(&mut self) -> Result<(), HaltReason> {
-        let (client, mut state) = (self.client, AttachmentPhase::default());
+        let client = self.client;
+        let mut state = AttachmentPhase::default();
         let mut batches = self.begin_phase(Phase::Images);
         while let Some(items) = self.next(&mut batches).await? {
             let files = items
@@ -349,7 +350,8 @@ impl ImportRun<'_> {
         if let Some(known) = state.patients.get(&chart.patient) {
             return Ok(Arc::clone(known));
         }
-        let (client, patient_id) = (self.client, chart.patient.to_wire());
+        let client = self.client;
+        let patient_id = chart.patient.to_wire();
         let request =
             v1::ListImagesRequest { read: Some(client.read), patient_id: patient_id.clone(), ..Default::default() };
         let images =

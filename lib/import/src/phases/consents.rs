@@ -255,13 +255,16 @@ impl SourceConsent {
 }
 
 fn revocation(consent: &Bytes, seen_version: u32) -> Write {
-    let (consent_id, reason) = (consent.clone(), REASON_WITHDRAWN.to_owned());
+    let consent_id = consent.clone();
+    let reason = REASON_WITHDRAWN.to_owned();
     Write::RevokeConsent(v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason })
 }
 
 /// Builds a partial consent from the fields of its finding.
 fn consent_from_finding(finding: &v1::ItemFinding) -> Option<v1::Consent> {
-    let (id, version, revoked) = (finding.id.clone(), finding.version, finding.is_withdrawn);
+    let id = finding.id.clone();
+    let version = finding.version;
+    let revoked = finding.is_withdrawn;
     finding.exists.then(|| v1::Consent { id, version, revoked, ..Default::default() })
 }
 

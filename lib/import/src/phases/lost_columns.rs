@@ -30,7 +30,8 @@ async fn check_booking(client: &ImportClient, columns: &[Column], one: &BookingI
         }
         _ => true,
     };
-    let (was, slot) = (stored.slot.clone().unwrap_or_default(), one.slot());
+    let was = stored.slot.clone().unwrap_or_default();
+    let slot = one.slot();
     // The document lists the professional, the room and the unit only if the row names them.
     let participants = |document: &[u8]| parsed(document)["participant"].as_array().map_or(0, Vec::len);
     let names_fewer = participants(&one.item) < participants(&stored.document);

@@ -56,7 +56,8 @@ impl ImportRun<'_> {
     }
 
     pub(crate) async fn import_patients(&mut self) -> Result<(), HaltReason> {
-        let (client, mut newcomers) = (self.client, Vec::new());
+        let client = self.client;
+        let mut newcomers = Vec::new();
         let mut batches = self.begin_phase(Phase::Patients);
         while let Some(items) = self.next(&mut batches).await? {
             let mut incoming_patients = Vec::new();

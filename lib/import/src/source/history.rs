@@ -196,7 +196,9 @@ fn undated_name(outline: &PartOutline) -> String {
 fn own_numbers(name: &str) -> Vec<&str> {
     let numbers = Vec::from_iter(name.split(|c: char| !c.is_ascii_digit()).filter(|number| !number.is_empty()));
     let digits = Vec::from_iter(numbers.iter().map(|number| number.len()));
-    let (mut own, mut at, mut has_date) = (Vec::new(), 0, false);
+    let mut own = Vec::new();
+    let mut at = 0;
+    let mut has_date = false;
     while at < numbers.len() {
         let of_stamp = match digits[at..] {
             // A unit's number before a date.
@@ -229,7 +231,8 @@ impl ImportRun<'_> {
         }
         self.history.every_ms = interval_ms(client).await?;
         let (export, known) = (&*self.export, &mut self.history.notes.tables);
-        let (current, now_ms) = (tables_of(export), unix_ms(SystemTime::now()));
+        let current = tables_of(export);
+        let now_ms = unix_ms(SystemTime::now());
         for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
             let line =
                 open_line(outline).filter(|_| known.get(&pattern(outline)).is_some_and(|table| table.has_line_end));
@@ -345,7 +348,8 @@ impl ImportRun<'_> {
             return None;
         }
         let scope = self.scope();
-        let (memory, now_ms) = (&mut self.history, unix_ms(SystemTime::now()));
+        let memory = &mut self.history;
+        let now_ms = unix_ms(SystemTime::now());
         let is_retired = options.every.is_some_and(|every| every.is_zero());
         // `import --every 0` without files ends the warning, and leaves the notes as they are.
         let was_ended = memory.stored.shortfall.unwrap_or_default() == v1::Shortfall::default();
@@ -366,7 +370,9 @@ impl ImportRun<'_> {
     /// Stores the notes for the next import, and this import's result for `status` and e-mail.
     pub(crate) async fn save_history(&mut self) -> Result<(), Error> {
         let shortfall = self.note_shortfall();
-        let (client, options, memory) = (self.client, &self.client.options, &mut self.history);
+        let client = self.client;
+        let options = &self.client.options;
+        let memory = &mut self.history;
         if options.is_dry_run || client.unreachable().is_some() {
             return Ok(());
         }

@@ -27,7 +27,8 @@ fn is_among(words: &str, word: &str) -> bool {
 
 /// "Nega alergias" and "não perguntado" name no allergy. "Nega, exceto dipirona" and "tem, não sabe a quê" do.
 pub fn denies_allergy(text: &str) -> bool {
-    let (repeats_question, text) = (text.contains(['?', ':']), key_or_symbol(text));
+    let repeats_question = text.contains(['?', ':']);
+    let text = key_or_symbol(text);
     let text = match text.split_once(' ') {
         Some((who, said)) if is_among(INFORMANTS, who) && said.split(' ').next() == Some("nega") => said,
         _ => text.as_str(),

@@ -41,7 +41,8 @@ pub fn short_page(root: &Command, (heading, names): CommandGroup, lang: Lang) ->
 
 fn command_row(command: &Command) -> String {
     let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-    let (mut text, mut line) = (String::new(), format!("  {:1$}", command.get_name(), INDENT - 3));
+    let mut text = String::new();
+    let mut line = format!("  {:1$}", command.get_name(), INDENT - 3);
     for word in about.split(' ') {
         if line.chars().count() + word.chars().count() >= WIDTH {
             text += &(std::mem::replace(&mut line, " ".repeat(INDENT - 1)) + "\n");

@@ -6,7 +6,8 @@ use crate::Lang;
 /// A server asked to be unlocked, and the unlock server refused.
 #[must_use]
 pub fn refused(unit: &str, at: &str, address: &str, reason: LockReason) -> (String, String) {
-    let (why, remedy) = (reason.why(Lang::PtBr), reason.remedy(Lang::PtBr));
+    let why = reason.why(Lang::PtBr);
+    let remedy = reason.remedy(Lang::PtBr);
     let advice = match reason {
         LockReason::Removed => {
             "Se ele foi furtado, guarde esta mensagem para o encarregado de dados e para a polícia.".to_owned()

@@ -37,7 +37,8 @@ pub(super) struct ChunkListing {
 
 impl ChunkListing {
     pub(super) async fn of(location: &ArchiveLocation) -> Result<Self, Error> {
-        let (entries, mut listing) = (location.list("chunks").await?, Self::default());
+        let entries = location.list("chunks").await?;
+        let mut listing = Self::default();
         for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_list_path)) {
             let list = location.read(path).await?.filter(|list| list_path(list) == *path);
             let Some(lines) = list.as_deref().and_then(sums::parse) else {

@@ -67,7 +67,8 @@ pub(super) async fn note_unreferenced(
     named: &BTreeSet<ChunkId>,
     now_ms: i64,
 ) -> Result<(), Error> {
-    let (before, until_ms) = (UnreferencedChunks::read(location).await?, newest_ms(catalogs));
+    let before = UnreferencedChunks::read(location).await?;
+    let until_ms = newest_ms(catalogs);
     let ids = chunk_files(location).await?.into_keys().filter(|id| !named.contains(id)).map(|id| HEXLOWER.encode(&id));
     let mut unnamed =
         Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
@@ -121,7 +122,8 @@ impl ChunkPruning {
             return Err(unfit(Unfit::NeverForgets));
         }
         let lock = location.backend.claim().await?;
-        let (survey, unnamed) = (Survey::of(&location).await?, UnreferencedChunks::read(&location).await?);
+        let survey = Survey::of(&location).await?;
+        let unnamed = UnreferencedChunks::read(&location).await?;
         let earliest_ms = earliest_ms(&location, &survey).await?;
         // A damaged copy is refused, because lowering its chunk counts would hide a lost list.
         if let Some(path) = super::verify(&location, super::Recheck::Names, &|_, _| ()).await?.damaged.pop() {
@@ -135,7 +137,8 @@ impl ChunkPruning {
         let old_ms = now_ms.min(until_ms) - i64::from(UNREFERENCED_DAYS_MIN) * DAY_MS;
         let since: BTreeMap<ChunkId, i64> =
             unnamed.since_ms.iter().filter_map(|(id, since_ms)| Some((from_hex(id)?, *since_ms))).collect();
-        let (mut dead, mut totals) = (BTreeSet::new(), ChunkTotals::default());
+        let mut dead = BTreeSet::new();
+        let mut totals = ChunkTotals::default();
         for (id, file) in chunk_files(&location).await? {
             let fate = match since.get(&id) {
                 None => &mut totals.named,

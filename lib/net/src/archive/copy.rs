@@ -120,7 +120,8 @@ impl ArchiveCopy {
         let lock = location.backend.claim().await?;
         let survey = Survey::of(&location).await?;
         let ChunkListing { chunks, damaged_lists } = ChunkListing::of(&location).await?;
-        let (damaged, progress) = (BTreeSet::new(), BackupProgress::default());
+        let damaged = BTreeSet::new();
+        let progress = BackupProgress::default();
         Ok(Self {
             location,
             survey,
@@ -142,7 +143,8 @@ impl ArchiveCopy {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn reread(&mut self, now_ms: i64, on_bytes: OnBytes<'_>) -> Result<usize, Error> {
-        let (is_disk, is_asked) = (!self.location.is_bucket(), self.recheck == Recheck::Content);
+        let is_disk = !self.location.is_bucket();
+        let is_asked = self.recheck == Recheck::Content;
         if !is_disk && !is_asked {
             return Ok(0);
         }
@@ -191,7 +193,8 @@ impl ArchiveCopy {
     /// The copy belongs to another cluster, holds another timeline, or is ahead of the node.
     pub fn check_continues(&self, catalog: &Catalog, others: OtherTimelines) -> Result<(), Error> {
         self.check_cluster(catalog)?;
-        let (location, series) = (self.location.to_string(), catalog.head.series());
+        let location = self.location.to_string();
+        let series = catalog.head.series();
         let timelines = Timelines::from_catalogs(self.survey.catalogs.iter().cloned());
         let is_ahead = |ours: &Catalog| ours.head.series() == series && ours.head.sequence > catalog.head.sequence;
         let differs = |ours: &Timeline| Some(ours.id) == catalog.head.timeline() && ours.contradicts(catalog);
@@ -300,7 +303,8 @@ impl ArchiveCopy {
         let copy = |id: [u8; 32]| async move {
             transfer(location, from, &chunk_path(&id), Checksum::Chunk(id)).await.map(|done| (id, done))
         };
-        let (mut transfers, mut list) = (stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX), String::new());
+        let mut transfers = stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX);
+        let mut list = String::new();
         while let Some((id, done)) = transfers.try_next().await? {
             if let Transfer::Kept(chunk) | Transfer::Written(chunk) | Transfer::Repaired(chunk) = &done {
                 self.damaged.remove(&chunk_path(&id));
@@ -361,7 +365,8 @@ impl ArchiveCopy {
     /// The disk or bucket fails or has lost a written file, or the node sent a different head under an existing head's name.
     pub async fn commit(&mut self, catalog: &Catalog, on_bytes: OnBytes<'_>) -> Result<BackupProgress, Error> {
         self.location.backend.read_back(on_bytes).await?;
-        let (series, head) = (catalog.head.series(), catalog.head.path());
+        let series = catalog.head.series();
+        let head = catalog.head.path();
         if Catalog::load(&self.location, &series, &head).await.is_ok_and(|ours| !ours.has_same_head(catalog)) {
             return Err(Error::Damaged { path: format!("{series}/{head}") });
         }
@@ -504,7 +509,9 @@ async fn find_damaged(
     files: Vec<(String, Checksum, u64)>,
     on_bytes: OnBytes<'_>,
 ) -> Result<BTreeSet<String>, Error> {
-    let (total, mut done, mut damaged) = (files.iter().map(|(_, _, bytes)| bytes).sum(), 0, BTreeSet::new());
+    let total = files.iter().map(|(_, _, bytes)| bytes).sum();
+    let mut done = 0;
+    let mut damaged = BTreeSet::new();
     let read = |(path, checksum, bytes): (String, Checksum, u64)| async move {
         let is_intact = location.read(&path).await?.is_some_and(|found| checksum.matches(&found));
         Ok::<_, Error>(((!is_intact).then_some(path), bytes))

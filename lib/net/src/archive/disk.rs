@@ -53,7 +53,8 @@ impl Disk {
         path: &str,
         work: impl FnOnce(&Self, &Path) -> io::Result<T> + Send + 'static,
     ) -> Result<T, Error> {
-        let (disk, path) = (self.clone(), self.root.join(path));
+        let disk = self.clone();
+        let path = self.root.join(path);
         let done = crate::system::work::blocking(move || {
             disk.check_plugged()?;
             let done = work(&disk, &path);
@@ -84,7 +85,8 @@ impl Disk {
     }
 
     fn walk(&self, folder: &Path) -> io::Result<BTreeMap<String, FileMetadata>> {
-        let (mut found, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);
+        let mut found = BTreeMap::new();
+        let mut folders = vec![folder.to_owned()];
         while let Some(folder) = folders.pop() {
             for entry in none_if_unreadable(fs::read_dir(folder))?.into_iter().flatten() {
                 let Some(entry) = none_if_unreadable(entry)? else { break };
@@ -187,7 +189,8 @@ impl Backend for Disk {
 
     async fn read_back(&self, on_bytes: OnBytes<'_>) -> Result<(), Error> {
         let written = self.written().as_mut().map(std::mem::take).unwrap_or_default();
-        let (total, mut done) = (written.values().map(|(_, bytes)| bytes).sum(), 0);
+        let total = written.values().map(|(_, bytes)| bytes).sum();
+        let mut done = 0;
         for (path, (digest, bytes)) in written {
             if self.read(&path).await?.is_none_or(|found| blake3::hash(&found) != digest) {
                 return Err(Error::NotKept { path: format!("{}/{path}", self.name()) });

@@ -35,7 +35,8 @@ impl ArchiveLocation {
         if !is_ours(path) {
             return Ok(false);
         }
-        let (sum_path, sum) = (sum_path(path), sum(path, &bytes));
+        let sum_path = sum_path(path);
+        let sum = sum(path, &bytes);
         if self.read(path).await?.as_ref() != Some(&bytes) {
             if !self.is_bucket() {
                 self.remove(&sum_path).await?;

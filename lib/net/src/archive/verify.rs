@@ -53,7 +53,9 @@ pub(super) async fn check(
     };
     catalogs.sort_by_key(|catalog| catalog.head.until_ms);
     let ChunkListing { chunks, damaged_lists } = ChunkListing::of(location).await?;
-    let (mut listed, mut missing_chunks, mut chunks_min) = (Vec::new(), BTreeMap::new(), 0);
+    let mut listed = Vec::new();
+    let mut missing_chunks = BTreeMap::new();
+    let mut chunks_min = 0;
     for catalog in &catalogs {
         if catalog.head.first_key() != newest.head.first_key() {
             return Err(Error::Foreign { location: location.to_string() });
@@ -81,7 +83,8 @@ pub(super) async fn check(
     damaged.extend(damaged_lists.into_iter().chain(has_lost_lists.then(|| chunk_lists::FOLDER.to_owned())));
 
     let unlisted = Vec::from_iter(location.paths_with_sum().await?.into_iter().filter(|path| must_read(path)));
-    let (total, mut files) = ((listed.len() + chunks.len() + unlisted.len()) as u64, 0);
+    let total = (listed.len() + chunks.len() + unlisted.len()) as u64;
+    let mut files = 0;
     let mut note = |path: String, is_good: bool| {
         damaged.extend((!is_good || found_damaged.contains(&path)).then_some(path));
         files += 1;

@@ -82,12 +82,14 @@ impl BrowserCertificates {
         let local = [SubjectName::Dns("localhost".into()), SubjectName::Ip(Ipv4Addr::LOCALHOST.into())];
         let names: Vec<SubjectName> =
             names.iter().chain(local.iter().filter(|name| !names.contains(name))).cloned().collect();
-        let (root, root_key) = (root_params(&names, now)?, KeyPair::generate().map_err(Error::Sign)?);
+        let root = root_params(&names, now)?;
+        let root_key = KeyPair::generate().map_err(Error::Sign)?;
         let root_pem = root.self_signed(&root_key).map_err(Error::Sign)?.pem();
-        let (issuer, key) = (Issuer::new(root, root_key), KeyPair::generate().map_err(Error::Sign)?);
+        let issuer = Issuer::new(root, root_key);
+        let key = KeyPair::generate().map_err(Error::Sign)?;
         let years = (0..YEARS).map(|year| {
-            let (not_before, not_after) =
-                (now + year * YEAR_SECONDS - MARGIN_SECONDS, now + (year + 1) * YEAR_SECONDS + MARGIN_SECONDS);
+            let not_before = now + year * YEAR_SECONDS - MARGIN_SECONDS;
+            let not_after = now + (year + 1) * YEAR_SECONDS + MARGIN_SECONDS;
             let leaf = UncheckedLeaf {
                 uris: Vec::new(),
                 names: names.clone(),

@@ -266,7 +266,8 @@ fn number_at(path: &Path) -> Option<String> {
 fn mounts(table: &[u8]) -> Vec<Mount> {
     let parse = |line: &str| {
         let (mount, file_system) = line.split_once(" - ")?;
-        let (mut mount, mut file_system) = (mount.split(' ').skip(2), file_system.split(' '));
+        let mut mount = mount.split(' ').skip(2);
+        let mut file_system = file_system.split(' ');
         Some(Mount {
             number: mount.next()?.to_owned(),
             root: unescape(mount.next()?).into(),

@@ -159,7 +159,8 @@ impl ClientTls {
     /// See [`ConnectError`].
     pub async fn dial(&self, target: &Target, options: &ChannelOptions) -> Result<ClientConnection, ConnectError> {
         self.network.look_up(&target.address).await;
-        let (began, time_max) = (tokio::time::Instant::now(), options.connect_timeout);
+        let began = tokio::time::Instant::now();
+        let time_max = options.connect_timeout;
         let connecting = timeout(time_max, self.network.connect(&target.address, options.send_buffer_bytes));
         let stream = connecting.await.map_err(|_| ConnectError::Timeout(time_max))?.map_err(ConnectError::Tcp)?;
         let time_max = time_max + began.elapsed() * HANDSHAKE_ROUND_TRIPS;

@@ -109,7 +109,9 @@ fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
     if let Some((_, ended)) = &name.running_lookup {
         return ended.clone();
     }
-    let ((running, ended), began, asked) = (watch::channel(()), Instant::now(), address.to_owned());
+    let (running, ended) = watch::channel(());
+    let began = Instant::now();
+    let asked = address.to_owned();
     let lookup = move || {
         let mut found = resolve(&asked).unwrap_or_default();
         found.truncate(ADDRESSES_MAX);

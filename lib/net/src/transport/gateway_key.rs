@@ -50,7 +50,8 @@ impl GatewayKey {
         let leaf = chain.first().ok_or(Certificate)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(leaf).or(Err(Certificate))?;
         let validity = (parsed.validity().not_before.timestamp(), parsed.validity().not_after.timestamp());
-        let (parsed, wanted) = (ParsedCertificate::try_from(leaf).or(Err(Certificate))?, ServerName::try_from(name));
+        let parsed = ParsedCertificate::try_from(leaf).or(Err(Certificate))?;
+        let wanted = ServerName::try_from(name);
         rustls::client::verify_server_name(&parsed, &wanted.or(Err(Name))?).or(Err(Name))?;
         let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).or(Err(Key))?;
         let certified = Arc::new(CertifiedKey::from_der(chain, key, &provider()).or(Err(Key))?);
@@ -84,7 +85,8 @@ pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
 /// Whether a certificate in DER is for this host, and has not expired at this second of Unix time.
 #[must_use]
 pub fn certificate_fits(der: &[u8], host: &str, now: i64) -> bool {
-    let (leaf, name) = (CertificateDer::from(der), ServerName::try_from(host.trim_matches(['[', ']'])));
+    let leaf = CertificateDer::from(der);
+    let name = ServerName::try_from(host.trim_matches(['[', ']']));
     let names_host = ParsedCertificate::try_from(&leaf)
         .ok()
         .zip(name.ok())

@@ -12,7 +12,8 @@ use tokio::time::sleep;
 /// All failed. The error is that of the first attempt, which is the preferred one; `None` if there was no attempt.
 pub async fn race<T, E>(attempts: Vec<BoxFuture<'_, Result<T, E>>>, head_start: Duration) -> Result<T, Option<E>> {
     let mut waiting = attempts.into_iter().enumerate();
-    let (mut running, mut first_error) = (FuturesUnordered::new(), None);
+    let mut running = FuturesUnordered::new();
+    let mut first_error = None;
     loop {
         running.extend(waiting.next().map(|(rank, attempt)| async move { (rank, attempt.await) }));
         tokio::select! {

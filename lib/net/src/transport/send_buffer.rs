@@ -227,7 +227,8 @@ impl SendBuffer {
     fn note_full(&mut self, now: Instant) -> Option<u32> {
         self.last_write = None;
         if let Some(refill) = &self.refill {
-            let (waited, took) = (refill.first_write? - refill.full_at, now - refill.full_at);
+            let waited = refill.first_write? - refill.full_at;
+            let took = now - refill.full_at;
             // If the writer was mostly idle, the interval measures the writer and not the link.
             if waited * 2 >= took {
                 self.drained_bytes += refill.bytes;
@@ -236,7 +237,8 @@ impl SendBuffer {
         }
         self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
         let rate = (u128::from(self.drained_bytes) * 1_000_000).checked_div(self.drained_time.as_micros())?;
-        let (wanted, delay) = (self.bytes_at(rate), self.target_delay());
+        let wanted = self.bytes_at(rate);
+        let delay = self.target_delay();
         // Spare capacity shows sooner, so measure for less time. A new connection should not start slowly.
         let time_needed = if wanted > self.bytes * 3 / 2 { delay / 2 } else { delay };
         (self.drained_time >= time_needed).then(|| self.decide(wanted, now))

@@ -104,7 +104,8 @@ impl ServerCertVerifier for NodeVerifier {
             let is_pinned = super::Fingerprint::of(end_entity).as_bytes().starts_with(&pin);
             return is_pinned.then(ServerCertVerified::assertion).ok_or_else(|| refuse(ServerRefused::NotPinned));
         }
-        let (parsed, now) = (ParsedCertificate::try_from(end_entity)?, self.floor.raise_unix(now));
+        let parsed = ParsedCertificate::try_from(end_entity)?;
+        let now = self.floor.raise_unix(now);
         verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, self.algorithms.all)?;
         if self.revocations.refuses(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));

@@ -189,7 +189,8 @@ pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a,
         let mut clients = JoinSet::new();
         for nth in 0..options.clients {
             let cluster = cluster.spread(nth % options.connections_max);
-            let (fixture, kind) = (Arc::clone(&fixture), options.kind);
+            let fixture = Arc::clone(&fixture);
+            let kind = options.kind;
             clients.spawn(async move { run_client(&cluster, &fixture, kind, nth, begin, end).await });
         }
         let mut all = ClientStats { histogram: new_histogram(), errors: 0, unknown: 0, retried: 0, first_error: None };

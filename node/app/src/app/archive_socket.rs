@@ -19,10 +19,8 @@ pub(super) async fn serve(path: Option<PathBuf>, services: ArchiveServices, stop
         let callers = futures_util::stream::poll_fn(move |context| {
             listener.poll_accept(context).map(|accepted| Some(accepted.map(|(stream, _)| stream)))
         });
-        let (service, stop) = (
-            Router::default().with(admin::outbox(services.outbox())).with(admin::archive(services)),
-            stopping.cancelled_owned(),
-        );
+        let service = Router::default().with(admin::outbox(services.outbox())).with(admin::archive(services));
+        let stop = stopping.cancelled_owned();
         tonic::transport::Server::builder().serve_with_incoming_shutdown(service, callers, stop).await?;
         anyhow::Ok(())
     };

@@ -49,12 +49,15 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
     });
     let rollback_detector = core.consensus.rollback_detector().clone();
     tasks.supervise(Task::Peers, move || rollback_detector.clone().keep_saving_peers());
-    let (directory, reserve, space) =
-        (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
+    let directory = config.node.data_dir.clone();
+    let reserve = config.storage.reserve_bytes;
+    let space = core.consensus.disk_space().clone();
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
     // A simulated node has no disk to time, and no name to look up.
     if !plantao_net::system::work::is_inline() {
-        let (probe, consensus, names) = (core.data.disk_probe(), core.consensus.clone(), core.data.resolved_names());
+        let probe = core.data.disk_probe();
+        let consensus = core.consensus.clone();
+        let names = core.data.resolved_names();
         tasks.supervise(Task::DiskProbe, move || probe_disk(probe.clone(), consensus.clone()));
         let (data, members) = (core.data.clone(), core.consensus.clone());
         tasks.supervise(Task::Names, move || {
@@ -65,7 +68,8 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
             .map(drop)
         });
     }
-    let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
+    let tls = Arc::clone(&core.tls);
+    let interval = config.tls.reload_interval;
     tasks.supervise(Task::Tls, move || Arc::clone(&tls).run(interval));
 }
 
@@ -166,7 +170,8 @@ impl App {
 
     /// Starts the tasks that maintain the log, rows, snapshots, search index, archive and read audit.
     fn start_storage_tasks(&mut self, config: &Config) {
-        let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
+        let requests = self.requests.clone();
+        let identity = self.core.tls.identity();
         let has_begun = Arc::new(AtomicBool::new(false));
         self.tasks.supervise(Task::SubmitReads, move || {
             submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun))
@@ -204,7 +209,8 @@ impl App {
         self.tasks.supervise(Task::Uploads, move || images.clone().sweep_sessions());
         let (findings, found) = mpsc::channel(FINDINGS_MAX);
         // The mutex only passes the receiver from a failed repair task to its restart, so it is never contended.
-        let (chunk_maintenance, found) = (self.chunk_maintenance.clone(), Arc::new(Mutex::new(found)));
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        let found = Arc::new(Mutex::new(found));
         self.tasks.supervise(Task::Repair, move || {
             let (chunk_maintenance, found) = (chunk_maintenance.clone(), Arc::clone(&found));
             async move { maintenance::repair(chunk_maintenance, &mut *found.lock().await).await }
@@ -230,7 +236,8 @@ impl App {
     }
 
     fn start_metrics_tasks(&mut self, config: &Config, started: Instant) {
-        let (requests, certificate) = (self.requests.clone(), self.core.tls.status());
+        let requests = self.requests.clone();
+        let certificate = self.core.tls.status();
         self.tasks
             .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
         let disks = [("data", config.node.data_dir.clone()), ("chunks", config.chunk_dir())];

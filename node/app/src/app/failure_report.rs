@@ -20,7 +20,8 @@ const TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Does nothing if the node lacks its identity, its certificate or a link. Its own log has the cause in any case.
 pub async fn report_failure(config: &Config, why: &Text) {
-    let (data, platform) = (DataDir::new(&config.node.data_dir), Platform::default());
+    let data = DataDir::new(&config.node.data_dir);
+    let platform = Platform::default();
     let (Ok(identity), Ok(tls)) = (NodeIdentity::load(&data.identity()), certificates(config, &platform.clock)) else {
         return;
     };
@@ -28,7 +29,8 @@ pub async fn report_failure(config: &Config, why: &Text) {
         LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
     let channels = PeerChannels::new(tls.client());
     let tell = async |(node, address): (u64, String)| {
-        let (header, text) = (Some(local_identity.header(node)), Some(why.into()));
+        let header = Some(local_identity.header(node));
+        let text = Some(why.into());
         let request = ReportFailureRequest { header, node_id: 0, message: why.english(), text };
         rpc::call(channels.channel(node, &address, Lane::Forward).ok()?, Request::new(request)).await.ok()
     };

@@ -104,7 +104,8 @@ impl Listener {
         let plane = self.layer.plane();
         let server = server(&ServerLimits::for_plane(plane), self.layer.clone())
             .layer(RequestMeter::for_plane(plane).counting(Arc::clone(&self.counts)));
-        let (service, stop) = (self.handler.clone(), stopping.clone().cancelled_owned());
+        let service = self.handler.clone();
+        let stop = stopping.clone().cancelled_owned();
         let serving = server.serve_with_incoming_shutdown(service, acceptor.incoming(), stop);
         let task = match plane {
             Plane::Public => Task::PublicPort,

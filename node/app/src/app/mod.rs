@@ -148,7 +148,8 @@ impl App {
 
     async fn start_unboxed(config: &Config, platform: &Platform, report: TaskReport) -> anyhow::Result<Self> {
         let started = std::time::Instant::now();
-        let (clock, network) = (platform.clock.clone(), &platform.network);
+        let clock = platform.clock.clone();
+        let network = &platform.network;
         let tls = certificates(config, &clock)?;
         let public = bind(network, Plane::Public, config.listen.public, &tls).await?;
         let admin = bind(network, Plane::Admin, config.listen.admin, &tls).await?;
@@ -163,10 +164,8 @@ impl App {
         let tunnels =
             Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
         let (web_app, visitors) = ConnectionSender::new();
-        let (tunnel_targets, layer) = (
-            tunnel_targets(&public, &admin, &peer, web_app),
-            PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()),
-        );
+        let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
+        let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
         let intake = GatewayIntake { visitors, takes_programs: tunnel_targets.public.is_some() };
         tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, tunnel_targets));
 
@@ -323,7 +322,8 @@ impl App {
         let raft = self.core.consensus.wait_for_fatal_error();
         let log = self.core.log.clone();
         let mut journal = self.requests.journal().backlog();
-        let (data, ours) = (self.core.data.clone(), self.core.identity.incarnation);
+        let data = self.core.data.clone();
+        let ours = self.core.identity.incarnation;
         let mut newest = self.core.consensus.incarnations().watch();
         let report = self.report.clone();
         async move {

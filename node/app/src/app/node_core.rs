@@ -225,10 +225,8 @@ impl Core {
         levels.mark_reached(level).map_err(level_error)?;
         let local_identity =
             LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
-        let (clocks, pace) = (
-            PeerClocks::new(clock.clone()),
-            ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone()),
-        );
+        let clocks = PeerClocks::new(clock.clone());
+        let pace = ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone());
         let rollback_detector = match start_state {
             Some(start_state) => RollbackDetector::resume(start_state, &log, state.meta().applied),
             None => open_rollback_detector(&data, &identity, config, &log, &state, &entropy).await?,
@@ -385,7 +383,9 @@ async fn open_rollback_detector(
     entropy: &SharedEntropy,
 ) -> anyhow::Result<RollbackDetector> {
     let (data, identity, address) = (data.clone(), identity.clone(), config.node.peer_address.clone());
-    let (log, applied, entropy) = (log.clone(), state.meta().applied, entropy.clone());
+    let log = log.clone();
+    let applied = state.meta().applied;
+    let entropy = entropy.clone();
     let opening = plantao_node_base::work::blocking(move || {
         RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy)
     });

@@ -115,7 +115,8 @@ impl App {
             let (consensus, outages, tls, file) = parts.clone();
             time_floor::save_continuously(consensus, outages, tls, file)
         });
-        let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
+        let requests = self.requests.clone();
+        let identity = self.core.tls.identity();
         self.tasks.supervise(Task::TimeOfDay, move || time_of_day::run(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         let collector = notices.todo.collector.clone();
@@ -294,8 +295,9 @@ impl App {
 
     /// Returns the forwarder that sends client requests to another node while this node's disk is faulty.
     fn find_forward_target(&mut self) -> RequestForwarder {
-        let (local_identity, channels, (found, target)) =
-            (self.core.cluster_identity(), self.core.channels.clone(), watch::channel(None));
+        let local_identity = self.core.cluster_identity();
+        let channels = self.core.channels.clone();
+        let (found, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if self.core.identity.keyed {
             let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
@@ -316,7 +318,8 @@ impl App {
         about: NodeComponents,
     ) -> anyhow::Result<Notices> {
         let gateway = about.gateway.clone();
-        let (timeline, findings) = (LogAges::default(), &todo.collector.findings);
+        let timeline = LogAges::default();
+        let findings = &todo.collector.findings;
         let services = AdminServices::new(findings.clone(), self.core.entropy.clone(), timeline.clone());
         let health = self.watch_health(findings.clone(), timeline);
         let notices = Notices {
@@ -340,7 +343,8 @@ impl App {
             about.claims.clone(),
         );
         let upgrades = Upgrades::new(self.requests.clone(), self.core.cluster_identity(), self.core.channels.clone());
-        let (raising, node) = (upgrades.clone(), node_actor(&self.core.tls.identity()));
+        let raising = upgrades.clone();
+        let node = node_actor(&self.core.tls.identity());
         self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
         let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.node.clone());
         let quorum = QuorumServices::new(self.requests.clone(), recoverer);
@@ -456,8 +460,9 @@ impl App {
     }
 
     fn prover(&self) -> Prover {
-        let (local_identity, consensus, channels) =
-            (self.core.cluster_identity(), self.core.consensus.clone(), self.core.channels.clone());
+        let local_identity = self.core.cluster_identity();
+        let consensus = self.core.consensus.clone();
+        let channels = self.core.channels.clone();
         let (chunks, peers) = (self.images.chunks().clone(), self.images.peers().clone());
         let witnesses = ClusterCopySource::new(chunks, peers, self.core.clock.clone());
         let evidence = EvidencePeers::new(self.evidence.clone(), local_identity, consensus, channels);

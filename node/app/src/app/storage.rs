@@ -110,7 +110,8 @@ pub(super) async fn open(
     let opened = match found {
         OpenedUnverified::OpenedState(opened) => opened,
         OpenedUnverified::UnverifiedState(found) if can_wait && can_start_unverified(&found, &log, &snapshots) => {
-            let (state, level) = (Arc::clone(&found.store), found.level());
+            let state = Arc::clone(&found.store);
+            let level = found.level();
             let kept = Arc::clone(&snapshots);
             let mut verification = plantao_node_base::work::blocking(move || found.verify(&kept));
             match (timeout(VERIFY_WAIT, &mut verification).await, level) {
@@ -160,8 +161,10 @@ const UNUSABLE: Phrase = Phrase("startup-state-unusable");
 fn can_start_unverified(found: &UnverifiedState, log: &RaftLog, snapshots: &SnapshotStore) -> bool {
     let meta = found.store.meta();
     let Some(applied) = meta.applied.map(|entry| entry.index) else { return false };
-    let (log, snapshot) = (log.state(), snapshots.current().and_then(|snapshot| snapshot.meta().applied));
-    let (snapshot, purged) = (snapshot.map(|entry| entry.index), log.purged.map(|entry| entry.index));
+    let log = log.state();
+    let snapshot = snapshots.current().and_then(|snapshot| snapshot.meta().applied);
+    let snapshot = snapshot.map(|entry| entry.index);
+    let purged = log.purged.map(|entry| entry.index);
     let has_others = offline::membership_of_state(&meta.membership)
         .is_ok_and(|known| known.is_some_and(|known| known.members.len() > 1));
     !found.needs_engine_conversion()

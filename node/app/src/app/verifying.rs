@@ -64,7 +64,8 @@ pub(super) async fn open(
         )
         .await?;
         let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
-        let (began, report) = (Instant::now(), listeners.report().clone());
+        let began = Instant::now();
+        let report = listeners.report().clone();
         info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");
         HealthPublisher::new(health.clone()).publish_not_serving().await;
         let verification_phase = VerificationPhase::serve(config, &core, listeners, health.clone());
@@ -144,11 +145,13 @@ pub(super) struct VerificationPhase {
 
 impl VerificationPhase {
     fn serve(config: &Config, core: &Core, listeners: &mut Listeners, health: HealthReporter) -> Self {
-        let (local_identity, trust) = (core.cluster_identity(), core.state.verification());
+        let local_identity = core.cluster_identity();
+        let trust = core.state.verification();
         let stopping = listeners.stopping().child_token();
         let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
         start_peer_tasks(&mut tasks, core, config);
-        let (mut target_search, (found, target)) = (JoinSet::new(), watch::channel(None));
+        let mut target_search = JoinSet::new();
+        let (found, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if core.identity.keyed {
             target_search.spawn(find_target(core.consensus.clone(), local_identity, core.channels.clone(), found));
@@ -169,7 +172,8 @@ impl VerificationPhase {
             .with(peer::raft(raft).request_bytes_max(limit))
             .with(peer::succession(succession))
             .with(peer::forward(forward));
-        let (peers, unready) = (handler_for(peers), trust.clone());
+        let peers = handler_for(peers);
+        let unready = trust.clone();
         let served = [
             raft_service_server::SERVICE_NAME,
             succession_service_server::SERVICE_NAME,

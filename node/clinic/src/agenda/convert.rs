@@ -89,7 +89,8 @@ pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checke
 
 pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<Draft> {
     use plantao_proto::public::v1::amend_appointment_request::Amendment as Wire;
-    let (id, seen_version) = (appointment_id("appointment_id", &request.appointment_id)?, request.seen_version);
+    let id = appointment_id("appointment_id", &request.appointment_id)?;
+    let seen_version = request.seen_version;
     let text_draft = |kind: TextKind, text: &str| {
         line(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText { id, seen_version, text, kind })
     };

@@ -123,7 +123,8 @@ impl Agenda<'_> {
     }
 
     fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
-        let (view, mut found) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut found = Vec::new();
         let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
             .into_iter()
             .map(|(id, _)| Resource::Practitioner(id));
@@ -144,7 +145,8 @@ impl Agenda<'_> {
 
     /// Returns the open pages that the entries after `after` and up to `index` have made stale.
     pub fn changed_pages(&self, after: u64, index: u64) -> Result<StalePages, Error> {
-        let (view, mut outdated) = (self.view(), StalePages::default());
+        let view = self.view();
+        let mut outdated = StalePages::default();
         let entries =
             rows::audit(view, AuditStart::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
         let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);

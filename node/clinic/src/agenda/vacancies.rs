@@ -42,7 +42,8 @@ pub struct FreeRoom {
 impl Agenda<'_> {
     /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
     pub async fn free_times(&self, actor: &Actor, query: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
-        let (view, VacancyQuery { slot, patient, moved, hours }) = (self.view(), query);
+        let view = self.view();
+        let VacancyQuery { slot, patient, moved, hours } = query;
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
             return Err(Error::Invalid { field: "to_ms", why: Phrase("request-gives-more-than-two-days") });
         }
@@ -63,7 +64,8 @@ impl Agenda<'_> {
             .into_iter()
             .filter(|(_, row)| row.retired_at.is_none())
         {
-            let (slot, uses) = (Slot { room, ..slot }, held(AgendaOwner::Room(room))?);
+            let slot = Slot { room, ..slot };
+            let uses = held(AgendaOwner::Room(room))?;
             let obstacle = agenda::first_conflict(view, &slot, patient, &Overlap::Refuse, moved)?;
             let is_usual = uses.iter().any(|entry| worked.contains(&entry.appointment));
             let used_ms: i64 = uses.iter().map(|entry| entry.end.millis() - entry.start.millis()).sum();
@@ -89,7 +91,8 @@ impl Agenda<'_> {
             return Err(Error::Invalid { field: "blocks", why: Phrase("request-more-than-2-000") });
         }
         self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
-        let (view, mut found) = (self.view(), BTreeMap::new());
+        let view = self.view();
+        let mut found = BTreeMap::new();
         for (resource, during) in blocks {
             found.extend(held_bookings(view, (*resource).into(), *during)?);
             tokio::task::consume_budget().await;
@@ -105,7 +108,9 @@ impl Agenda<'_> {
 
 /// Returns the unit's upcoming bookings that overlap any block. An encaixe is left out, because its overlap may be intended.
 fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
-    let (coming, mut blocks, mut found) = (Interval { start: now, end: ClusterTime::MAX }, BTreeMap::new(), Vec::new());
+    let coming = Interval { start: now, end: ClusterTime::MAX };
+    let mut blocks = BTreeMap::new();
+    let mut found = Vec::new();
     for (id, row) in held_bookings(view, AgendaOwner::Unit(unit), coming)? {
         let (Interval { start, end }, mut is_blocked) = (row.slot.interval, false);
         for resource in [Resource::Practitioner(row.slot.practitioner), Resource::Room(row.slot.room)] {

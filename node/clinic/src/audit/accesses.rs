@@ -42,7 +42,8 @@ impl Audit<'_> {
     pub(crate) async fn accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<Access>, Error> {
         let actor = &self.in_role_for(actor, Module::Audit, Action::Read)?;
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, Some(query.patient)).await?;
-        let (requests, actor) = (self.requests.clone(), *actor);
+        let requests = self.requests.clone();
+        let actor = *actor;
         plantao_node_base::work::blocking(move || {
             Audit::new(&requests).with_names(Audit::new(&requests).access_events(&actor, query)?)
         })
@@ -55,8 +56,8 @@ impl Audit<'_> {
     /// # Errors
     /// The rows cannot be read.
     pub(crate) fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        let (actor, mut gaps) =
-            (self.in_role_for(actor, Module::Audit, Action::Read)?, OutboxRequests::new(self).gaps_of_cluster(None)?);
+        let actor = self.in_role_for(actor, Module::Audit, Action::Read)?;
+        let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
             gaps.push(Gap::OwnUnit { unit, name: self.unit_name(unit)? });
         }

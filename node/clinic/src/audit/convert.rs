@@ -137,7 +137,8 @@ pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
 
 pub(crate) fn access(access: super::accesses::Access) -> v1::Access {
     let super::accesses::Access { event: deed, name, name_then, program, unit } = access;
-    let (repetitions, first_ms) = (deed.count - 1, deed.first_at.millis());
+    let repetitions = deed.count - 1;
+    let first_ms = deed.first_at.millis();
     v1::Access { entry: Some(audit_entry(&deed.entry)), name, name_then, program, unit, repetitions, first_ms }
 }
 

@@ -126,7 +126,8 @@ impl Audit<'_> {
         unit: Option<UnitId>,
         modules: &[Module],
     ) -> Result<(), Error> {
-        let (unit, wanted) = (unit.or(actor.unit), if modules.is_empty() { &WATCHED_MODULES } else { modules });
+        let unit = unit.or(actor.unit);
+        let wanted = if modules.is_empty() { &WATCHED_MODULES } else { modules };
         let may_see = |module: &Module| check_access(actor, *module, Action::Read, unit) == AccessDecision::Allowed;
         match wanted.first() {
             Some(first) if !wanted.iter().any(may_see) => {
@@ -238,7 +239,8 @@ impl ChangeWatch {
 }
 
 fn verify_audit_chain(view: &dyn View, index: u64) -> Result<AuditChainCheck, ViewFault> {
-    let (mut entries, mut head) = (0, [0; 32]);
+    let mut entries = 0;
+    let mut head = [0; 32];
     let mut from = AuditStart::Index(0);
     loop {
         let page = rows::audit(view, from, index.saturating_add(1), SCAN_PAGE)?;

@@ -84,7 +84,8 @@ impl Audit<'_> {
 
 /// Returns each object's last change, and its version before the first change. Blocks.
 fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(AuditEntry, u32)>, Error> {
-    let (mut objects, mut before) = (BTreeMap::new(), None);
+    let mut objects = BTreeMap::new();
+    let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
         let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
         let mut is_last_page = page.len() < PAGE_ROWS_MAX;

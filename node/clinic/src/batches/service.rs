@@ -14,7 +14,8 @@ impl rpc::public::BatchService for PublicServices {
         &self,
         request: Request<v1::WriteBatchRequest>,
     ) -> Result<Response<v1::WriteBatchResponse>, Status> {
-        let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
+        let who = caller_allowing_token(&request)?;
+        let message = request.get_ref();
         let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let grouping = super::convert::grouping(message).map_err(to_status)?;
         let draft = |(number, write)| {

@@ -108,11 +108,13 @@ impl Batches<'_> {
     ) -> Result<Vec<WriteResult>, Error> {
         // Catch up once for all writes, instead of once for each write that names an unknown object.
         self.catch_up().await?;
-        let (scratch, mut parts) = (self.scratch_forecast(), Vec::with_capacity(drafts.len()));
+        let scratch = self.scratch_forecast();
+        let mut parts = Vec::with_capacity(drafts.len());
         let dependencies =
             drafts.iter().enumerate().flat_map(|(at, draft)| draft.dependencies().map(move |object| (object, at)));
         let last_need = BTreeMap::from_iter(dependencies);
-        let (mut bases, mut refused) = (BTreeMap::<Object, u16>::new(), BTreeSet::new());
+        let mut bases = BTreeMap::<Object, u16>::new();
+        let mut refused = BTreeSet::new();
         for (at, draft) in (0_u16..).zip(drafts) {
             let sealed = if draft.dependencies().any(|object| refused.contains(&object)) {
                 Err(Error::Rejected(Rejection::BatchBroken, 0))

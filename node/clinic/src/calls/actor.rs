@@ -61,7 +61,8 @@ impl Calls<'_> {
     }
 
     async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
-        let (actor, now) = (self.own_actor(caller), self.consensus().cluster_time());
+        let actor = self.own_actor(caller);
+        let now = self.consensus().cluster_time();
         let own = node_envelope(self.node(), actor, Command::NoteName(name), now, self.entropy());
         let header = RequestHeader { request_id: own.request_id, not_after: own.not_after };
         let prepared = PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) };

@@ -132,7 +132,8 @@ impl HiddenFields<'_> {
             return Ok(false);
         }
         let [now, then] = [seen, to].map(|version| default_if_erased(self.document_at(object, version)));
-        let (now, mut then) = (now?, members(&then?));
+        let now = now?;
+        let mut then = members(&then?);
         let loses_member =
             split(&now).0.iter().any(|(name, raw)| then.get(name).and_then(|it| value(it)) != value(raw));
         Ok(loses_member || columns::restore_hidden(&mut then, &members(&now)))

@@ -77,7 +77,8 @@ impl Files<'_> {
         id: ImageId,
     ) -> Result<(ImageRow, Option<Rejection>), Error> {
         let row = rows::image(self.view(), id)?;
-        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().and_then(|row| row.patient));
+        let unit = row.as_ref().map(|row| row.unit);
+        let patient = row.as_ref().and_then(|row| row.patient);
         let category = row.as_ref().map_or(FileCategory::Images, ImageRow::category);
         let is_for_reception = self.in_role(actor, clinic::images::is_limited_to_consent_forms)?;
         if !row.as_ref().is_some_and(|row| clinic::images::may_read_consent_form(&is_for_reception, row)) {

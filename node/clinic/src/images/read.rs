@@ -177,7 +177,8 @@ impl Images {
         let content = self.decrypt_metadata(id, &opened)?;
         let content_type =
             if variant == ImageVariant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
-        let (length, images) = (end - offset, self.clone());
+        let length = end - offset;
+        let images = self.clone();
         Ok(ImageReader {
             row: opened.row,
             content,
@@ -345,7 +346,8 @@ impl Images {
         id: ChunkId,
         holders: &[NodeId],
     ) -> Result<Bytes, Error> {
-        let (cluster, key) = (self.requests().keyring().cluster(), Arc::clone(key));
+        let cluster = self.requests().keyring().cluster();
+        let key = Arc::clone(key);
         let opening = move |frame: Vec<u8>| decrypt_chunk(cluster, owner, &key, frame);
         let is_held_here = holders.contains(&self.node());
         let here = if is_held_here {
@@ -369,10 +371,12 @@ impl ImageReader {
     /// Streams the bytes in order, in pieces of at most 128 KiB. An error ends the stream.
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send + 'static {
         let Self { row, images, source, slices, first, permit, .. } = self;
-        let (shared, mut first) = (Arc::new((images, source, row)), Some(first));
+        let shared = Arc::new((images, source, row));
+        let mut first = Some(first);
         stream::iter(slices)
             .map(move |slice| {
-                let (shared, first) = (Arc::clone(&shared), first.take());
+                let shared = Arc::clone(&shared);
+                let first = first.take();
                 async move {
                     let (images, source, row) = &*shared;
                     let whole = match first {

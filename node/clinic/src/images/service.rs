@@ -224,7 +224,8 @@ impl rpc::public::ImageService for ImageServices {
         request: Request<v1::ReadImageRequest>,
     ) -> Result<Response<Self::ReadImageStream>, Status> {
         use v1::read_image_response::Part;
-        let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
+        let who = caller_allowing_token(&request)?;
+        let message = request.get_ref();
         let (requests, (actor, reading)) = self.common.open_read_for(&who, message.read.as_ref()).await?;
         let id = convert::image(&message.image_id).map_err(request_error_status)?;
         Calls::new(&requests).check_download_of_program(&who, id).await.map_err(request_error_status)?;
@@ -326,7 +327,8 @@ impl ImageServices {
         let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
         let sha256 = convert::sha256("sha256", &message.sha256).map_err(request_error_status)?;
         // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
-        let (images, bytes) = (self.images.clone(), message.bytes);
+        let images = self.images.clone();
+        let bytes = message.bytes;
         let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
         let finished =
             finishing.await.map_err(|_| request_error_status(pipeline::Error::Unknown))?.map_err(to_status)?;

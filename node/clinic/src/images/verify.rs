@@ -164,7 +164,9 @@ impl Images {
     }
 
     async fn plaintext(&self, opened: &AuthorizedImage, frame: Bytes) -> Option<Bytes> {
-        let (cluster, owner, key) = (self.requests().keyring().cluster(), opened.row.owner(), Arc::clone(&opened.key));
+        let cluster = self.requests().keyring().cluster();
+        let owner = opened.row.owner();
+        let key = Arc::clone(&opened.key);
         let opening = move || plantao_node_store::crypto::decrypt_chunk(cluster, owner, &key, frame.into()).ok();
         plantao_node_base::work::blocking(opening).await.ok()?
     }

@@ -86,7 +86,8 @@ pub(crate) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDr
 }
 
 pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<ImportDraft> {
-    let (seen_version, reason) = (request.seen_version, line("reason", &request.reason, 1, REASON_CHARS_MAX)?);
+    let seen_version = request.seen_version;
+    let reason = line("reason", &request.reason, 1, REASON_CHARS_MAX)?;
     Ok(match request.kind() {
         v1::ItemKind::Record => {
             ImportDraft::RetractRecord { id: convert::record_id("id", &request.id)?, seen_version, reason }
@@ -111,7 +112,8 @@ fn query(item: &v1::ItemQuery) -> Checked<ItemQuery> {
     let wanted = match item.kind() {
         v1::ItemKind::Patient => {
             let (name, birth_date) = (item.name.clone(), item.birth_date.clone());
-            let (cpf, phone) = (cpf("items.cpf", &item.cpf)?, line("items.phone", &item.phone, 0, 64)?);
+            let cpf = cpf("items.cpf", &item.cpf)?;
+            let phone = line("items.phone", &item.phone, 0, 64)?;
             ItemToCompare::Patient { cpf, phone, name, birth_date }
         }
         v1::ItemKind::Record => {

@@ -165,12 +165,13 @@ impl Imports<'_> {
         keys: Vec<HeldKey>,
     ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
-        let (rights, mut commands) = (self.authorize_import(actor).await?, Vec::new());
+        let rights = self.authorize_import(actor).await?;
+        let mut commands = Vec::new();
         for key in keys {
             let Some(row) = rows::held(self.view(), key)?.filter(|row| !row.is_dismissed) else { continue };
             if verdict != HeldVerdict::Cleared && !is_routine(&rights, &row, verdict) {
-                let (reader, object) =
-                    (self.in_role_for(actor, Module::Records, Action::Create)?, Object::Record(key.item));
+                let reader = self.in_role_for(actor, Module::Records, Action::Create)?;
+                let object = Object::Record(key.item);
                 self.authorize_read(&reader, Module::Records, Some(row.unit), object, Some(key.patient)).await?;
             }
             commands.push(Command::SettleHeld(SettleHeld { key, verdict }));
@@ -202,7 +203,8 @@ impl Imports<'_> {
         (list, source): (HeldList, Option<&str>),
         (after, limit): (&[u8], usize),
     ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
-        let (rights, mut items) = (self.authorize_import(actor).await?, Vec::new());
+        let rights = self.authorize_import(actor).await?;
+        let mut items = Vec::new();
         if list == HeldList::Records && !rights.has(Module::Records, Action::Create, None) {
             return Ok(Default::default());
         }

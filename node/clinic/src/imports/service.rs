@@ -31,7 +31,8 @@ writes! {
         &self,
         request: Request<v1::PutAppointmentRequest>,
     ) -> Result<Response<v1::PutAppointmentResponse>, Status> {
-        let (header, draft) = (request.get_ref().header.as_ref(), put_draft(request.get_ref()));
+        let header = request.get_ref().header.as_ref();
+let draft = put_draft(request.get_ref());
         let outcome = self.write_for_import(&request, header, "PutAppointment", draft).await?;
         Ok(Response::new(v1::PutAppointmentResponse { outcome }))
     }
@@ -40,7 +41,8 @@ writes! {
         &self,
         request: Request<v1::RetractItemRequest>,
     ) -> Result<Response<v1::RetractItemResponse>, Status> {
-        let (header, draft) = (request.get_ref().header.as_ref(), super::convert::retraction_draft(request.get_ref()));
+        let header = request.get_ref().header.as_ref();
+let draft = super::convert::retraction_draft(request.get_ref());
         let outcome = self.write_for_import(&request, header, "RetractItem", draft).await?;
         Ok(Response::new(v1::RetractItemResponse { outcome }))
     }
@@ -53,7 +55,8 @@ writes! {
         let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
         let after = super::convert::import_cursor(&token).map_err(to_status)?;
         let page = Imports::new(&self.requests).list_imports(&actor, after, size).await.map_err(to_status)?;
-        let (as_of, now) = (convert::as_of(&reading, self.requests.node()), self.requests.consensus().cluster_time());
+        let as_of = convert::as_of(&reading, self.requests.node());
+let now = self.requests.consensus().cluster_time();
         Ok(Response::new(v1::ListImportsResponse { as_of, ..super::convert::imports(page, now) }))
     }
 
@@ -101,7 +104,8 @@ writes! {
         let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
         let shelf = convert_held::held_list(message);
         let listed = Imports::new(&requests).list_held(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
-        let ((items, next), as_of) = (listed.map_err(to_status)?, convert::as_of(&reading, self.requests.node()));
+        let (items, next) = listed.map_err(to_status)?;
+let as_of = convert::as_of(&reading, self.requests.node());
         let items = items.into_iter().map(records::convert::held_item).collect();
         Ok(Response::new(v1::ListHeldResponse { as_of, items, next_page_token: next.into() }))
     }
@@ -114,7 +118,8 @@ writes! {
     }
 
     async fn note_source(&self, request: Request<v1::NoteSourceRequest>) -> Result<Response<v1::NoteSourceResponse>, Status> {
-        let (who, message) = (caller(&request)?, request.get_ref());
+        let who = caller(&request)?;
+let message = request.get_ref();
         let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let (note, notes) = convert_held::source_note(message).map_err(to_status)?;
         let canonical = prost::Message::encode_to_vec(message);
@@ -131,8 +136,8 @@ impl PublicServices {
         method: &'static str,
         draft: Result<ImportDraft, Error>,
     ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let (who, header) =
-            (caller(request)?, convert::header(header, self.requests.clock().now()).map_err(to_status)?);
+        let who = caller(request)?;
+        let header = convert::header(header, self.requests.clock().now()).map_err(to_status)?;
         let canonical = request.get_ref().encode_to_vec();
         let written = Imports::new(&self.requests)
             .write_for_import(&who, header, method, &canonical, draft.map_err(to_status)?)

@@ -38,7 +38,8 @@ impl Imports<'_> {
                 mark.map(|mark| mark.source(self.view())).transpose()?.flatten().unwrap_or_default()
             }
         };
-        let (memory, may_import) = (rows::source_state(self.view(), &name)?, self.rights_of(actor)?.may_import());
+        let memory = rows::source_state(self.view(), &name)?;
+        let may_import = self.rights_of(actor)?.may_import();
         let notes = match memory.notes.filter(|_| may_import) {
             Some(SourceNotes { unit, content }) => {
                 let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;

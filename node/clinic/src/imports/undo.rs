@@ -87,7 +87,8 @@ impl Imports<'_> {
         }
         let row = rows::import(self.view(), import)?.filter(|row| row.is_visible_to(actor));
         let row = row.ok_or(Error::NotFound(ObjectKind::Import))?;
-        let (requests, is_author) = (self.without_forecast(), row.author.id == actor.id);
+        let requests = self.without_forecast();
+        let is_author = row.author.id == actor.id;
         let undoer = Undoer { requests, actor: *actor, is_author, rights, import, begun_at: row.started_at };
         if mode == UndoMode::Apply
             && row.undone_at.is_none()
@@ -115,7 +116,8 @@ type UndoResults = Vec<(ImportSubject, UndoResult)>;
 
 impl Undoer {
     async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
-        let (mut undo_part, end) = (UndoPart::default(), Instant::now() + PART_TIME);
+        let mut undo_part = UndoPart::default();
+        let end = Instant::now() + PART_TIME;
         if mode == UndoMode::Apply && after.is_none_or(|at| at == BEFORE_ALL_ITEMS) && !self.clear_held(end).await? {
             return Ok(UndoPart { next: Some(BEFORE_ALL_ITEMS), ..undo_part });
         }
@@ -243,7 +245,8 @@ impl Undoer {
 
     /// Returns the command for an action, or `None` if there is nothing to write.
     async fn command(&self, fate: UndoAction) -> Result<Option<Command>, Error> {
-        let (requests, reason) = (&self.requests, REASON.to_owned());
+        let requests = &self.requests;
+        let reason = REASON.to_owned();
         let draft = match fate {
             UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
             UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),

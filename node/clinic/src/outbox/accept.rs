@@ -62,7 +62,8 @@ impl OutboxRequests<'_> {
             return self.pass_to_log(offer);
         }
         // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
-        let (requests, certificate) = (self.without_forecast(), caller.leaf.serial.clone());
+        let requests = self.without_forecast();
+        let certificate = caller.leaf.serial.clone();
         work::spawn(async move { OutboxRequests::new(&requests).accept(offer, certificate).await })
             .await
             .map_err(|_| Error::Unknown)?

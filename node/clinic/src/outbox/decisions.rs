@@ -55,7 +55,8 @@ impl DecisionSearch {
             self.sought = entries().map(|entry| (entry.origin.request, (entry.object(), None))).collect();
             self.index = entries().map(|entry| entry.since_index).min().unwrap_or(index);
         }
-        let (state, mut this) = (Arc::clone(requests.state()), std::mem::take(self));
+        let state = Arc::clone(requests.state());
+        let mut this = std::mem::take(self);
         let searching = plantao_node_base::work::blocking(move || this.search(&*state, index).map(|()| this));
         *self = searching.await.map_err(|_| Error::Busy)??;
         Ok(self.sought.get(&request).and_then(|(_, decision)| *decision))

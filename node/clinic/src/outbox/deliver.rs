@@ -151,7 +151,9 @@ impl OutboxDeliverer {
     async fn send_first_batch(&mut self) -> Result<(), Error> {
         let requests = self.requests.clone();
         let first = Vec::from_iter(requests.outbox().queue().requests.values().take(Batch::PARTS_MAX).cloned());
-        let (mut room, mut objects, mut run) = (EntryBudget::default(), BTreeSet::new(), Vec::new());
+        let mut room = EntryBudget::default();
+        let mut objects = BTreeSet::new();
+        let mut run = Vec::new();
         for waiting in &first {
             let entry = &waiting.entry;
             // The batch ends before a request whose encryption or verdict would read an object that the batch changes.
@@ -165,7 +167,8 @@ impl OutboxDeliverer {
             run.push(delivery);
         }
         let [first, _, ..] = &run[..] else { return Ok(()) };
-        let (now, entropy) = (requests.consensus().cluster_time(), requests.entropy());
+        let now = requests.consensus().cluster_time();
+        let entropy = requests.entropy();
         let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
         let batch = Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request).collect() };
         let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
@@ -174,7 +177,8 @@ impl OutboxDeliverer {
 
     /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
     async fn first_delivery(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
-        let (requests, entry) = (self.requests.clone(), &waiting.entry);
+        let requests = self.requests.clone();
+        let entry = &waiting.entry;
         if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(None);
         }
@@ -238,7 +242,8 @@ impl OutboxDeliverer {
         draft: &Draft,
     ) -> Result<RuleDecision, Error> {
         let requests = self.requests.clone();
-        let (progress, now) = (requests.consensus().progress(), requests.consensus().cluster_time());
+        let progress = requests.consensus().progress();
+        let now = requests.consensus().cluster_time();
         let decision = match self.earlier_decision(waiting, entry, progress).await? {
             Some(decision) => decision,
             None => {
@@ -300,7 +305,8 @@ impl OutboxDeliverer {
 
     /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
     async fn announce_unit(&self) -> Result<(), Error> {
-        let (requests, view) = (&self.requests, &**self.requests.state());
+        let requests = &self.requests;
+        let view = &**self.requests.state();
         let named = requests.outbox().settings.unit.as_deref();
         let unit = named.map(|slug| rows::unit_by_slug(view, slug)).transpose()?.flatten();
         if rows::served_unit(view, requests.node())? != unit {

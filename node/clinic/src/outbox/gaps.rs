@@ -54,7 +54,8 @@ pub enum Gap {
 impl OutboxRequests<'_> {
     /// Checks the pending items of all units, because an allergy that was corrected in one unit matters in every unit.
     pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingWarnings, Error> {
-        let (own, mut found) = (rows::merged_registrations(self.view(), patient)?, PendingWarnings::default());
+        let own = rows::merged_registrations(self.view(), patient)?;
+        let mut found = PendingWarnings::default();
         let mut after = None;
         loop {
             let items = rows::pending_items(self.view(), None, after, PAGE_ROWS_MAX)?;
@@ -95,10 +96,8 @@ impl OutboxRequests<'_> {
             return Ok(None);
         }
         let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, cpf))?;
-        let (own, holders) = (
-            rows::merged_registrations(self.view(), patient)?,
-            rows::patients_by_token(self.view(), &token, None, 16)?,
-        );
+        let own = rows::merged_registrations(self.view(), patient)?;
+        let holders = rows::patients_by_token(self.view(), &token, None, 16)?;
         Ok(holders.into_iter().find(|(id, row)| row.unique && !own.contains(id)).map(|(id, _)| id))
     }
 
@@ -112,7 +111,8 @@ impl OutboxRequests<'_> {
         if self.is_isolated_from_peers() {
             return Ok(vec![Gap::CutOff { since: ago(Majority::new(self).data_age_ms()) }]);
         }
-        let (silent, mut gaps) = (self.all_silent_units()?, Vec::new());
+        let silent = self.all_silent_units()?;
+        let mut gaps = Vec::new();
         let is_asked = |unit: &UnitId| of_unit.is_none_or(|asked| asked == *unit);
         for (unit, lasting) in silent.iter().filter(|(unit, _)| is_asked(unit)) {
             let since = ago(i64::try_from(lasting.as_millis()).unwrap_or(i64::MAX));

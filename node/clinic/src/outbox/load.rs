@@ -71,8 +71,8 @@ impl OutboxRequests<'_> {
 
     fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
         let names = files.load().map_err(accept::disk_error)?;
-        let (mut found, mut seen) =
-            (UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() }, BTreeSet::new());
+        let mut found = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
+        let mut seen = BTreeSet::new();
         for name in &names {
             let OutboxFileName::Request { position, request } = *name else { continue };
             found.position = found.position.max(position);
@@ -134,7 +134,8 @@ impl OutboxRequests<'_> {
     /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
     pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
-        let (view, now) = (&**self.state(), self.consensus().cluster_time());
+        let view = &**self.state();
+        let now = self.consensus().cluster_time();
         let unit = self.home_unit()?.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
         if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
             error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
@@ -159,7 +160,8 @@ impl OutboxRequests<'_> {
 
     /// Removes an entry from the outbox once the cluster has its result.
     pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
-        let (name, request) = (waiting.name(), waiting.entry.origin.request);
+        let name = waiting.name();
+        let request = waiting.entry.origin.request;
         let parts = waiting.entry.file().map_or(0, |file| file.parts());
         let accept_lock = self.outbox().accept_lock.lock().await;
         let is_last = self.outbox().queue().last_position == waiting.position;

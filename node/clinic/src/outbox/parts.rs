@@ -47,7 +47,8 @@ impl FileParts {
     }
 
     fn binding(&self, number: u32) -> Binding<'_> {
-        let (owner, object) = (KeyOwner::Unit(self.unit).into(), self.request.as_bytes());
+        let owner = KeyOwner::Unit(self.unit).into();
+        let object = self.request.as_bytes();
         Binding { owner, object, version: number, kind: Kind::OutboxPart }
     }
 }
@@ -131,10 +132,8 @@ impl OutboxRequests<'_> {
             self.check_room_for(parts).await?;
         }
         let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        let (name, frame) = (
-            OutboxFileName::Part { request: parts.request, number },
-            self.encrypt(&key, parts.binding(number), plaintext),
-        );
+        let name = OutboxFileName::Part { request: parts.request, number };
+        let frame = self.encrypt(&key, parts.binding(number), plaintext);
         self.outbox().on_disk(move |files| files.write(name, &frame.0)).await?.map_err(disk_error)?;
         let arrival = IncomingParts { bytes: parts.bytes, next: number + 1, touched: Instant::now() };
         self.outbox().queue().arrivals.insert(parts.request, arrival);
@@ -158,7 +157,8 @@ impl OutboxRequests<'_> {
 
     /// Reads a part from the outbox, or else from its mirror.
     pub(crate) async fn read_part(&self, parts: &FileParts, number: u32) -> Result<Bytes, Error> {
-        let (requests, parts) = (self.requests.clone(), *parts);
+        let requests = self.requests.clone();
+        let parts = *parts;
         let name = OutboxFileName::Part { request: parts.request, number };
         let open = move |frame| OutboxRequests::new(&requests).decrypt_part(&parts, number, frame).ok();
         self.outbox().on_disk(move |files| files.read(name, open)).await?.map_err(disk_error)?.ok_or(Error::Damaged)
@@ -246,7 +246,9 @@ impl OutboxRequests<'_> {
 
     /// Returns the file as a person approves it. If its consent has ended, it uses another consent of its patient.
     pub(crate) fn as_approved(&self, image: &NewImage) -> Result<NewImage, Error> {
-        let (view, now, image) = (self.view(), self.consensus().cluster_time(), self.without_lost_visit(image)?);
+        let view = self.view();
+        let now = self.consensus().cluster_time();
+        let image = self.without_lost_visit(image)?;
         let Some(patient) = image.patient.filter(|_| image.category() == FileCategory::Images) else {
             return Ok(image);
         };

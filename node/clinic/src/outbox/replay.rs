@@ -111,7 +111,8 @@ impl OutboxRequests<'_> {
     }
 
     async fn waiting_row(&self, entry: &OutboxEntry, file: &WaitingFile) -> Result<rows::ImageRow, Error> {
-        let (mut image, owner) = (file.image.clone(), file.image.owner());
+        let mut image = file.image.clone();
+        let owner = file.image.owner();
         let key = self.key_of_owner(owner).await?;
         image.content = self.encrypt_image_metadata(&key, owner, image.image, &file.content);
         let found = self.encrypt_image_digests(&key, owner, image.image, &file.found);

@@ -86,18 +86,18 @@ impl OutboxRequests<'_> {
     /// # Errors
     /// The state cannot be read.
     pub fn outbox_report(&self) -> Result<OutboxReport, Error> {
-        let ((state, unit), round) = (self.outbox_state()?, self.outbox().contact().round);
-        let (now_ms, age_ms) = (self.consensus().cluster_time().millis(), Majority::new(self).data_age_ms());
+        let (state, unit) = self.outbox_state()?;
+        let round = self.outbox().contact().round;
+        let now_ms = self.consensus().cluster_time().millis();
+        let age_ms = Majority::new(self).data_age_ms();
         let since_ms = Majority::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
         let start_ms =
             since_ms.filter(|_| state.can_accept()).map(|_| now_ms.saturating_sub(Majority::new(self).cut_off_ms()));
         let after =
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
-        let (limit_ms, is_extended, next_ms) = (
-            Majority::new(self).limit_ms(),
-            Majority::new(self).extended_ms().is_some(),
-            Majority::new(self).next_limit_ms(),
-        );
+        let limit_ms = Majority::new(self).limit_ms();
+        let is_extended = Majority::new(self).extended_ms().is_some();
+        let next_ms = Majority::new(self).next_limit_ms();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());

@@ -33,7 +33,9 @@ impl OutboxRequests<'_> {
 
     /// Returns all silent units, each with the length of its silence. Their work may still be waiting, however long that is.
     pub(crate) fn all_silent_units(&self) -> Result<BTreeMap<UnitId, Duration>, Error> {
-        let (view, status, mut units) = (&**self.state(), self.consensus().status(), BTreeMap::new());
+        let view = &**self.state();
+        let status = self.consensus().status();
+        let mut units = BTreeMap::new();
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let links = self.consensus().reachability().links(&voters, Instant::now());
         for node in status.members.iter().map(|member| member.id).filter(|node| *node != status.node) {
@@ -60,7 +62,8 @@ impl OutboxRequests<'_> {
     }
 
     fn works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
-        let (view, practitioner) = (&**self.state(), slot.practitioner);
+        let view = &**self.state();
+        let practitioner = slot.practitioner;
         if rows::practitioner(view, practitioner)?.is_some_and(|row| row.unit == unit) {
             return Ok(true);
         }

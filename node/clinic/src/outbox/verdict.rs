@@ -80,7 +80,9 @@ impl OutboxRequests<'_> {
             _ => KeyOwner::Unit(entry.origin.unit),
         };
         let content = self.encrypt_step(owner, &OutboxEntry { key: None, ..entry.clone() })?;
-        let (author, patient, object) = (entry.actor, entry.patient, entry.object());
+        let author = entry.actor;
+        let patient = entry.patient;
+        let object = entry.object();
         Ok(DeliveryVerdict::Held(Box::new(HeldRequest { topic, code, author, patient, object, joins, owner, content })))
     }
 
@@ -218,7 +220,8 @@ impl OutboxRequests<'_> {
 /// # Errors
 /// The rows cannot be read.
 pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
-    let (standings, mut items) = (layout::effective_roles(view)?, Vec::new());
+    let standings = layout::effective_roles(view)?;
+    let mut items = Vec::new();
     let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
     for (&node, _) in standings.iter().filter(|(_, standing)| **standing != DesiredRole::Removed) {
         // A lone voter always has its majority, so it accepts no provisional work.

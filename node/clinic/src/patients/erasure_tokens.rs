@@ -51,7 +51,8 @@ impl PatientRegistry<'_> {
         person: &DemographicsContent,
         label: Option<PatientId>,
     ) -> Result<bool, Error> {
-        let (keys, mut tokens) = (erasure_keys(self.keyring(), self.view())?, Vec::new());
+        let keys = erasure_keys(self.keyring(), self.view())?;
+        let mut tokens = Vec::new();
         for text in texts_to_tokenize(person) {
             tokens.extend(keys.iter().map(|key| token(key, &text)));
             // Version 0.4.0 stored the tokens in this form.
@@ -77,7 +78,8 @@ pub fn missing_erasure_tokens(
 ) -> Result<Option<NoteErasureTokens>, ViewFault> {
     let Some(row) = rows::patient(view, patient)?.filter(|row| row.withdrawn_at.is_none()) else { return Ok(None) };
     let Ok(own_key) = own_erasure_key(keyring) else { return Ok(None) };
-    let (mut tokens, mut is_missing) = (Vec::new(), false);
+    let mut tokens = Vec::new();
+    let mut is_missing = false;
     for version in (1..=row.version).rev() {
         let context =
             patient_binding(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
@@ -102,7 +104,8 @@ pub fn missing_erasure_tokens(
 pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag>, Error> {
     let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
     for sealed in foreign_erasure_keys(view)? {
-        let (key, context) = (people_key(keyring), binding(&NOBODY, FOREIGN_KEY).context(keyring.cluster()));
+        let key = people_key(keyring);
+        let context = binding(&NOBODY, FOREIGN_KEY).context(keyring.cluster());
         let opened = key.ok().and_then(|key| keyring.decrypt(&key, &context, &sealed).ok());
         keys.push(opened.and_then(|plain| content::decode(&plain)).ok_or(Error::Damaged)?);
     }
@@ -120,7 +123,8 @@ fn token(key: &Tag, text: &str) -> Tag {
 /// Returns the texts to tokenize: each identifier with the whole name, and with the first name and the birth date. An identifier
 /// alone may be a family's, or mean another person in another system. Systems are left out, because imported tables name none.
 fn texts_to_tokenize(person: &DemographicsContent) -> Vec<String> {
-    let (name, born) = (fold(&person.name), &person.birth_date);
+    let name = fold(&person.name);
+    let born = &person.birth_date;
     let words = Vec::from_iter(name.split_whitespace());
     let by_birth = words.first().filter(|_| !born.is_empty()).map(|first| format!("{first}\t{born}"));
     let names = Vec::from_iter([words.join(" ")].into_iter().chain(by_birth));

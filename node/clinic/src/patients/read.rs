@@ -36,7 +36,8 @@ impl PatientRegistry<'_> {
         id: PatientId,
         row: &rows::PatientRow,
     ) -> Result<DecryptedPatient, Error> {
-        let (view, mut open) = (self.view(), self.decrypt_patient(id, row, row.version)?);
+        let view = self.view();
+        let mut open = self.decrypt_patient(id, row, row.version)?;
         if open.merged_into.is_some() {
             return Ok(open);
         }
@@ -66,7 +67,8 @@ impl PatientRegistry<'_> {
         limit: usize,
     ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
         self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
-        let (view, mut visible) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut visible = Vec::new();
         // A short page would end the list, so further patients fill the places of hidden ones.
         while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
             let page = rows::patients(view, after, limit - visible.len())?;

@@ -235,7 +235,8 @@ fn step(requests: &Requests, entry: OutboxEntry) -> Checked<v1::PendingStep> {
     };
     match entry.work {
         OutboxWork::File(file) => {
-            let (id, content) = (file.image.image, ImageContent { sha256: file.found.sha256, ..file.content });
+            let id = file.image.image;
+            let content = ImageContent { sha256: file.found.sha256, ..file.content };
             let row = file.image.forecast_row(entry.actor.id, entry.origin.made_at, Sealed::default());
             let row = rows::ImageRow { thumbnail: file.thumbnail_bytes.is_some(), ..row };
             (step.file, step.kind) = (Some(wire_image(id, &row, Some(&content), requests.view())?), row.kind);

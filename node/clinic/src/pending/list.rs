@@ -75,7 +75,8 @@ impl PendingItems<'_> {
         query: PendingQuery,
     ) -> Result<(Vec<PendingItem>, Option<RequestId>), Error> {
         let actor = &self.in_role_for(actor, Module::Pending, Action::Confirm)?;
-        let (view, unit) = (&**self.state(), query.unit.or(actor.unit));
+        let view = &**self.state();
+        let unit = query.unit.or(actor.unit);
         if check_access(actor, Module::Pending, Action::Confirm, unit) == AccessDecision::Denied {
             return Err(Error::Denied);
         }
@@ -87,7 +88,8 @@ impl PendingItems<'_> {
             None => rows::pending_items(view, unit, query.after, limit)?,
         };
         let mut next = found.last().filter(|_| query.only.is_none() && found.len() == limit).map(|row| row.id);
-        let (mut items, mut bytes) = (Vec::new(), 0);
+        let mut items = Vec::new();
+        let mut bytes = 0;
         for row in found {
             let (applier, discarder) =
                 (self.deciding_actor(actor, &row, false)?, self.deciding_actor(actor, &row, true)?);
@@ -114,8 +116,8 @@ impl PendingItems<'_> {
     /// The state cannot be read.
     pub(crate) fn pending_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
         let through = Some(ViaProgram { program: ActorId::default(), is_asserted: false });
-        let (actor, mut count) =
-            (Actor { id: person.id, role: person.role, unit: Some(unit), via_program: through }, 0);
+        let actor = Actor { id: person.id, role: person.role, unit: Some(unit), via_program: through };
+        let mut count = 0;
         for item in rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)? {
             count += u32::from(
                 self.deciding_actor(&actor, &item, false)?.is_some()
@@ -211,7 +213,8 @@ impl PendingItems<'_> {
         item: &PendingRow,
         requested_booking: &RequestedBooking,
     ) -> Result<Option<SlotHolder>, Error> {
-        let (view, slot) = (self.view(), requested_booking.slot);
+        let view = self.view();
+        let slot = requested_booking.slot;
         let patients = rows::merged_registrations(view, requested_booking.patient)?.into_iter().map(Resource::Patient);
         let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
         for resource in resources.filter(|_| requested_booking.holds_slot()) {

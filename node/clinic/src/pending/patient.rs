@@ -8,7 +8,8 @@ use plantao_node_rules::rows;
 impl PendingItems<'_> {
     /// Returns the cluster's registration with the unit's corrections, if the item begins by correcting a known version.
     pub(crate) fn wanted_patient(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>, Error> {
-        let (first, last) = (steps.first().and_then(OutboxEntry::draft), steps.last().and_then(OutboxEntry::draft));
+        let first = steps.first().and_then(OutboxEntry::draft);
+        let last = steps.last().and_then(OutboxEntry::draft);
         let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =
             (first, last)
         else {

@@ -40,7 +40,8 @@ impl rpc::public::OutboxService for OutboxServices {
     async fn keep_file(&self, request: Request<v1::KeepFileRequest>) -> Result<Response<v1::KeepFileResponse>, Status> {
         let who = caller(&request)?;
         let chunk = convert::file_chunk(request.into_inner()).map_err(to_status)?;
-        let (id, content) = (chunk.file.image.image, chunk.file.content.clone());
+        let id = chunk.file.image.image;
+        let content = chunk.file.content.clone();
         let (step, image) = match self.images.receive_provisional(&who, chunk).await.map_err(service::to_status)? {
             IntakeProgress::Next(sequence) => (Some(Step::NextSequence(sequence)), None),
             IntakeProgress::UploadInstead => (Some(Step::UploadInstead(true)), None),
@@ -57,8 +58,8 @@ impl rpc::public::OutboxService for OutboxServices {
         &self,
         request: Request<v1::FindSilentUnitsRequest>,
     ) -> Result<Response<v1::FindSilentUnitsResponse>, Status> {
-        let (requests, slot) =
-            (&self.common.requests, agenda::convert::slot(request.get_ref().slot.as_ref()).map_err(to_status)?);
+        let requests = &self.common.requests;
+        let slot = agenda::convert::slot(request.get_ref().slot.as_ref()).map_err(to_status)?;
         let who = caller(&request)?;
         let actor = Calls::new(requests).caller(&who).await.map_err(to_status)?;
         let units = convert::silent_units(&requests.with_view_for(&who), &actor, &slot).await.map_err(to_status)?;
@@ -84,7 +85,9 @@ impl rpc::public::OutboxService for OutboxServices {
         &self,
         request: Request<v1::ResolvePendingRequest>,
     ) -> Result<Response<v1::ResolvePendingResponse>, Status> {
-        let (requests, who, message) = (&self.common.requests, caller(&request)?, request.get_ref());
+        let requests = &self.common.requests;
+        let who = caller(&request)?;
+        let message = request.get_ref();
         let header = common::header(message.header.as_ref(), requests.clock().now()).map_err(to_status)?;
         let resolution = convert::resolution(message).map_err(to_status)?;
         let written = PendingItems::new(requests)

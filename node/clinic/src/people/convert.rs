@@ -265,7 +265,8 @@ pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::Get
 }
 
 pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionResponse, Error> {
-    let (view, (row, ticket)) = (&**requests.state(), Calls::new(requests).session(&token(text)?)?);
+    let view = &**requests.state();
+    let (row, ticket) = Calls::new(requests).session(&token(text)?)?;
     let own = rows::units(view, None, rows::PAGE_ROWS_MAX)?
         .into_iter()
         .filter(|(id, _)| row.units.is_empty() || row.units.contains(id));

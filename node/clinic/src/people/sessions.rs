@@ -91,7 +91,8 @@ impl People<'_> {
             other => other?,
         };
         self.check_password(&row, &password)?;
-        let (salt, is_without) = (random(self.entropy()), authenticator.is_empty() && is_staff(row.role));
+        let salt = random(self.entropy());
+        let is_without = authenticator.is_empty() && is_staff(row.role);
         let secrets = self.run_password_hash(move || LoginSecrets::new(&password, salt, authenticator)).await?;
         let step =
             secrets.totp_step_of(&code, self.consensus().corrected_clock_time().millis()).or(is_without.then_some(0));
@@ -284,13 +285,15 @@ impl People<'_> {
     ) -> Result<WriteResult, Error> {
         let tag = self.tag_of(call)?;
         let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
-        let (actor, draft) = (Calls::new(self).own_actor(call.caller), Draft::Plain(command));
+        let actor = Calls::new(self).own_actor(call.caller);
+        let draft = Draft::Plain(command);
         let _permit = self.acquire_permit()?;
         Calls::new(self).send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
     }
 
     fn stored_outcome(&self, call: RetryableCall<'_>) -> Result<Option<WriteResult>, Error> {
-        let (tag, stored) = (self.tag_of(call)?, rows::outcome(self.view(), call.header.request_id)?);
+        let tag = self.tag_of(call)?;
+        let stored = rows::outcome(self.view(), call.header.request_id)?;
         let index = self.consensus().progress().index;
         Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| WriteResult::new(stored.outcome, index)))
     }

@@ -48,7 +48,8 @@ impl Requests {
     /// Proposes idempotent commands in as few entries as possible, and returns one outcome for each. The commands must not depend
     /// on each other's order.
     pub(crate) async fn propose_each(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>, Error> {
-        let (mut groups, mut room) = (Vec::<Vec<Envelope>>::new(), EntryBudget::default());
+        let mut groups = Vec::<Vec<Envelope>>::new();
+        let mut room = EntryBudget::default();
         for command in commands {
             let mut single =
                 node_envelope(self.node(), actor, command, self.consensus().cluster_time(), self.entropy());

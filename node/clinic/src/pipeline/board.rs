@@ -49,7 +49,8 @@ impl PostedFact {
 
     /// Writes the fact if it has changed. An empty text withdraws the fact.
     pub async fn post(self, title: String, requests: &Requests, own: &Identity) -> Result<(), Error> {
-        let (topic, now) = (self.topic(), requests.consensus().cluster_time());
+        let topic = self.topic();
+        let now = requests.consensus().cluster_time();
         let seen = rows::incident(requests.view(), &topic)?;
         if seen.as_ref().map_or("", |seen| &seen.title) == title {
             return Ok(());
@@ -69,7 +70,8 @@ pub fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<boo
 
 /// Returns the ids of the accepted risks. Returns none on a read error, because unreadable rows stop the node.
 pub fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
-    let (all, now) = (todo_decisions(requests.view()).unwrap_or_default(), requests.consensus().cluster_time());
+    let all = todo_decisions(requests.view()).unwrap_or_default();
+    let now = requests.consensus().cluster_time();
     all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
 }
 

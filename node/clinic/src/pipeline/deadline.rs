@@ -30,7 +30,8 @@ impl CallerTimeout {
 
     /// Runs `request` with a deadline that [`deadline_within`] can read. Returns `None` if the request times out.
     pub async fn run<T>(self, request: impl Future<Output = T>) -> Option<T> {
-        let (now, margin) = (Instant::now(), RESPONSE_MARGIN.min(self.0 / 5));
+        let now = Instant::now();
+        let margin = RESPONSE_MARGIN.min(self.0 / 5);
         let by = now + (self.0 - margin);
         tokio::time::timeout_at(by + margin / 2, ANSWER_BY.scope(by, request)).await.ok()
     }

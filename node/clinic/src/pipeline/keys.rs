@@ -13,7 +13,8 @@ use std::sync::Arc;
 pub fn install_keyring(keyring: &Keyring, view: &dyn View) -> Result<(), ViewFault> {
     let epoch = || Ok::<_, ViewFault>(rows::cluster(view)?.map(|cluster| cluster.epoch));
     let Some(number) = epoch()? else { return Ok(()) };
-    let (frame, keys) = (rows::epoch_key(view, number)?, rows::cluster_data_keys(view)?);
+    let frame = rows::epoch_key(view, number)?;
+    let keys = rows::cluster_data_keys(view)?;
     match frame {
         // A rotation came between the reads.
         _ if epoch()? != Some(number) => return install_keyring(keyring, view),

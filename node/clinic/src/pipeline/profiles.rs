@@ -67,7 +67,8 @@ impl Profiles<'_> {
     /// # Errors
     /// The rows cannot be read, or the node has no root key.
     pub fn authors(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
-        let (certificates, mut authors) = (certificates(&**self.state())?, Authors::new());
+        let certificates = certificates(&**self.state())?;
+        let mut authors = Authors::new();
         for id in ids.collect::<BTreeSet<_>>() {
             let name = match certificates.get(&id) {
                 Some(identity) => Some(short_name(identity)),

@@ -86,7 +86,8 @@ impl Privacy<'_> {
     ) -> Result<ActorDescription, Error> {
         Ok(match grantee {
             Grantee::Person { id, duties, .. } => {
-                let (profile, mut units) = (Profiles::new(self).profile_of(*id)?.unwrap_or_default(), Vec::new());
+                let profile = Profiles::new(self).profile_of(*id)?.unwrap_or_default();
+                let mut units = Vec::new();
                 for unit in &duties.units {
                     units.extend(rows::unit(self.view(), *unit)?.map(|row| row.slug));
                 }
@@ -107,7 +108,8 @@ impl Privacy<'_> {
                     }
                     _ => Vec::new(),
                 };
-                let (id, name) = (ActorId::from_bytes(identity.actor_id()), short_name(&identity));
+                let id = ActorId::from_bytes(identity.actor_id());
+                let name = short_name(&identity);
                 let roles = Vec::from_iter(identity.kind().map(|kind| kind.as_str()));
                 ActorDescription { id, login: name.clone(), name, roles, units }
             }
@@ -150,9 +152,10 @@ impl Privacy<'_> {
     /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
     /// affect it. Blocks.
     fn next_affected(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
-        let (view, open) = (self.view(), || self.shared.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
-        let (seen, kept) =
-            (rows::audit_head(view)?.sequence, open().take_if(|rest| rest.after == after && rest.scope == scope));
+        let view = self.view();
+        let open = || self.shared.affected.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = rows::audit_head(view)?.sequence;
+        let kept = open().take_if(|rest| rest.after == after && rest.scope == scope);
         let mut patients = match kept {
             Some(rest) if !may_affect_others(view, &scope, rest.seen)? => rest.patients,
             _ => affected_patients(view, &scope)?.into_iter().filter(|id| Some(*id) > after).collect(),
@@ -173,7 +176,9 @@ impl Privacy<'_> {
         period: Interval,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
     ) -> Result<(), Error> {
-        let (view, mut after, mut uncounted) = (self.view(), None, StatisticsBatch::default());
+        let view = self.view();
+        let mut after = None;
+        let mut uncounted = StatisticsBatch::default();
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
             let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
@@ -181,7 +186,8 @@ impl Privacy<'_> {
             };
             after = Some(*last);
             // `places` maps each registration to its person's index in `uncounted.people`.
-            let (mut places, mut ranges) = (BTreeMap::new(), vec![*first..=*last]);
+            let mut places = BTreeMap::new();
+            let mut ranges = vec![*first..=*last];
             for (main, _) in &page {
                 let registrations = readable_registrations(view, *main)?;
                 if registrations.first() == Some(main) {
@@ -215,7 +221,8 @@ impl Privacy<'_> {
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
     ) -> Result<(), Error> {
         let StatisticsBatch { people, mut bookings, mut records } = uncounted;
-        let (view, mut events) = (self.view(), vec![Vec::new(); people.len()]);
+        let view = self.view();
+        let mut events = vec![Vec::new(); people.len()];
         bookings.sort_unstable();
         for (id, person) in bookings {
             let row = rows::appointment(view, id)?;

@@ -105,7 +105,8 @@ impl Privacy<'_> {
         limit: usize,
     ) -> Result<(Vec<Retention>, Option<PatientId>), Error> {
         self.authorize_privacy(actor, Action::Review).await?;
-        let (state, now) = (self.state().clone(), self.consensus().cluster_time());
+        let state = self.state().clone();
+        let now = self.consensus().cluster_time();
         Ok(blocking(move || expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
     }
 
@@ -114,7 +115,8 @@ impl Privacy<'_> {
     /// # Errors
     /// See [`Error`].
     pub async fn holds(&self, actor: &Actor, after: Option<PatientId>, limit: usize) -> Result<Vec<LegalHold>, Error> {
-        let (actor, mut holds) = (self.authorize_privacy(actor, Action::Review).await?, Vec::new());
+        let actor = self.authorize_privacy(actor, Action::Review).await?;
+        let mut holds = Vec::new();
         for (patient, row) in rows::holds(self.view(), after, limit)? {
             holds.push(self.decrypt_hold(&actor, patient, row).await?);
         }
@@ -180,7 +182,8 @@ impl Privacy<'_> {
     /// # Errors
     /// The file is not an erasure list of this cluster; or as `Calls::write`.
     pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoad, Error> {
-        let (actor, mut loaded) = (self.authorize_privacy(actor, Action::Restore).await?, ErasureListLoad::default());
+        let actor = self.authorize_privacy(actor, Action::Restore).await?;
+        let mut loaded = ErasureListLoad::default();
         let mut lines = Vec::new();
         if !file.is_empty() {
             let invalid = |why| Error::Invalid { field: "list", why };
@@ -190,7 +193,8 @@ impl Privacy<'_> {
             }
             (loaded.is_verified, loaded.until_ms) =
                 (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
-            let (state, keys) = (self.state().clone(), by_key(&list.keys));
+            let state = self.state().clone();
+            let keys = by_key(&list.keys);
             lines =
                 blocking(move || privacy::resolve_list_entries(&*state, &keys)).await.map_err(|_| Error::Busy)??;
         }

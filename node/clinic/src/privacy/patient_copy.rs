@@ -145,7 +145,8 @@ impl Privacy<'_> {
     /// # Errors
     /// See [`Error`].
     pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<EarlierVersion>, Error> {
-        let (before, mut all) = (|version: u32| (1..version).rev().take(EARLIER_MAX), Vec::new());
+        let before = |version: u32| (1..version).rev().take(EARLIER_MAX);
+        let mut all = Vec::new();
         match item {
             CopyItem::Patient(open) => {
                 let row = rows::patient(self.view(), open.id)?.ok_or(Error::Erased)?;
@@ -217,7 +218,8 @@ impl Privacy<'_> {
             places.retain(|place| *place > from.after);
             places.sort_unstable();
         }
-        let (mut items, mut bytes) = (Vec::new(), 0);
+        let mut items = Vec::new();
+        let mut bytes = 0;
         for place in &places {
             let (item, size) = self.copy_item(section, *place)?;
             items.push(item);
@@ -287,8 +289,8 @@ fn add_positions(
         Section::Registrations => places.push((*patient.as_bytes(), 1)),
         Section::Accesses => {}
         Section::Bookings => {
-            let (of, ever) =
-                (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+            let of = AgendaOwner::Patient(patient);
+            let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
             let found = all_pages(
                 |after| rows::agenda(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
                 |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },

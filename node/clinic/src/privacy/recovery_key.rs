@@ -28,7 +28,8 @@ impl Privacy<'_> {
         } else {
             self.decrypt_with_recovery_key(recovery_key, None).await?;
         }
-        let (cluster, entropy) = (self.keyring().cluster(), self.shared.parts.entropy.clone());
+        let cluster = self.keyring().cluster();
+        let entropy = self.shared.parts.entropy.clone();
         let making = blocking(move || {
             let (root, phrase) = (RootKey::generate(&*entropy), RecoveryKey::generate(&*entropy));
             Slot::wrap_for_recovery(&root, cluster, &phrase, cost, &*entropy)

@@ -156,7 +156,8 @@ fn next_bookings(
     let candidate = |one: &(AppointmentId, AppointmentRow)| {
         (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Skipped })
     };
-    let (mut candidates, end) = (Vec::from_iter(found.iter().map(candidate)), found.get(BATCH_ROWS - 1).map(place));
+    let mut candidates = Vec::from_iter(found.iter().map(candidate));
+    let end = found.get(BATCH_ROWS - 1).map(place);
     // A holiday that began last week also covers today, so a block matches over its whole length.
     for resource in resources(asked).filter(|_| asked.patient.is_none() && has_state(AppointmentState::Booked)) {
         for block in blocks(view, resource, asked.start)? {
@@ -180,7 +181,8 @@ pub(super) fn chart(
     patient: PatientId,
     only: Option<ResourceType>,
 ) -> Result<Vec<DatedObject>, ViewFault> {
-    let (wants, mut found) = (|kind| only.is_none_or(|only| only == kind), Vec::new());
+    let wants = |kind| only.is_none_or(|only| only == kind);
+    let mut found = Vec::new();
     for id in readable_registrations(view, patient)? {
         found.extend(wants(ResourceType::Patient).then_some((None, Object::Patient(id))));
         let mut add = |at, unit, object| found.push((Some((at, unit)), object));

@@ -26,8 +26,8 @@ pub(super) fn next_changes(
         Some(after) => rows::audit_from_sequence(view, after.rank.unsigned_abs(), PAGE_ROWS_MAX)?,
         None => rows::audit(view, AuditStart::Index(rows::audit_index_at(view, since)?), u64::MAX, PAGE_ROWS_MAX)?,
     };
-    let (mut next_changes, mut objects) =
-        (CandidateBatch { candidates: Vec::new(), is_last: entries.len() < PAGE_ROWS_MAX }, 0);
+    let mut next_changes = CandidateBatch { candidates: Vec::new(), is_last: entries.len() < PAGE_ROWS_MAX };
+    let mut objects = 0;
     for (_, entry) in entries {
         if objects >= BATCH_ROWS {
             return Ok(CandidateBatch { is_last: false, ..next_changes });

@@ -18,7 +18,8 @@ pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> 
     let (id, name) = Programs::new(requests).program_named(&line("name", request.name.trim(), 3, 60)?)?;
     let step = match &request.step {
         Some(Step::Register(new)) => {
-            let (mut grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
+            let mut grant = grant(&new.grant.clone().unwrap_or_default())?;
+            let secret = digest(&new.secret)?;
             grant.all_allergies.get_or_insert(true);
             ProgramStep::Register { name, country: known_country(&new.country)?, grant, secret }
         }

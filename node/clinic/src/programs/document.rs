@@ -54,7 +54,8 @@ pub(super) fn has_name_parts(asked: &Patients, person: &DemographicsContent) -> 
     [person.name.as_str(), person.display_name()].into_iter().map(words).any(|name| {
         let sent = resource["name"].as_array().into_iter().flatten().map(|one| words(&one["given"].to_string()));
         let given = sent.filter(|given| name.starts_with(given)).map(|given| given.len()).next();
-        let (end, start) = (given.unwrap_or(name.len().saturating_sub(1).max(1)), given.unwrap_or(1));
+        let end = given.unwrap_or(name.len().saturating_sub(1).max(1));
+        let start = given.unwrap_or(1);
         has(name.get(..end).unwrap_or_default(), &asked.given)
             && has(name.get(start..).unwrap_or_default(), &asked.family)
     })

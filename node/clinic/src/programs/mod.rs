@@ -54,7 +54,8 @@ impl Programs<'_> {
 
     pub(crate) async fn programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {
         self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
-        let (now, mut found) = (self.time_of_day()?, Vec::new());
+        let now = self.time_of_day()?;
+        let mut found = Vec::new();
         for row in programs(self.view())? {
             if oversees(self.view(), actor, row.grant.unit.as_slice())? {
                 let name = Profiles::new(self).profile_of(row.id)?.unwrap_or_default().login;

@@ -51,7 +51,8 @@ impl Programs<'_> {
     }
 
     async fn select_one(&self, actor: &Actor, kind: ResourceType, id: [u8; 16]) -> Result<SelectedObject, Error> {
-        let (record, file) = (Object::Record(RecordId::from_bytes(id)), ImageId::from_bytes(id));
+        let record = Object::Record(RecordId::from_bytes(id));
+        let file = ImageId::from_bytes(id);
         let object = match kind {
             ResourceType::Patient => Object::Patient(PatientId::from_bytes(id)),
             ResourceType::Appointment => Object::Appointment(AppointmentId::from_bytes(id)),
@@ -159,7 +160,8 @@ impl Programs<'_> {
         object: Object,
         head: ObjectFacts,
     ) -> Result<SelectedObject, Error> {
-        let (view, id) = (self.view(), id_of(object));
+        let view = self.view();
+        let id = id_of(object);
         let gone = |kind| SelectedObject { kind, id, changed_at: None, content: SelectedContent::Gone, read: None };
         let (kind, version, changed_at, content) = match object {
             Object::Patient(_) if head.is_gone => return Ok(gone(ResourceType::Patient)),

@@ -14,7 +14,8 @@ type Answer<T> = Result<Response<T>, Status>;
 
 impl rpc::public::ProgramService for PublicServices {
     async fn manage_program(&self, request: Request<v1::ManageProgramRequest>) -> Answer<v1::ManageProgramResponse> {
-        let (who, message) = (caller(&request)?, request.get_ref());
+        let who = caller(&request)?;
+        let message = request.get_ref();
         let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let draft = super::convert::draft(&self.requests, message).map_err(to_status)?;
         let written =
@@ -35,7 +36,8 @@ impl rpc::public::ProgramService for PublicServices {
     }
 
     async fn issue_token(&self, request: Request<v1::IssueTokenRequest>) -> Answer<v1::IssueTokenResponse> {
-        let (who, message) = (caller(&request)?, request.get_ref());
+        let who = caller(&request)?;
+        let message = request.get_ref();
         let (secret, token) = (token(&message.secret).map_err(to_status)?, token(&message.token).map_err(to_status)?);
         Programs::new(&self.requests).issue_token(&who, secret, token).await.map_err(to_status)?;
         Ok(Response::new(v1::IssueTokenResponse { lifetime_ms: super::convert::TOKEN_MS }))

@@ -132,7 +132,8 @@ impl SelectionScan {
             Candidate::Object(object) => (object, false),
             Candidate::OwnBooking(object) => (object, true),
             Candidate::Block(resource, block) => {
-                let (id, content) = (*block.id.as_bytes(), SelectedContent::Block(resource, block));
+                let id = *block.id.as_bytes();
+                let content = SelectedContent::Block(resource, block);
                 let found =
                     SelectedObject { kind: ResourceType::Appointment, id, changed_at: None, content, read: None };
                 return Ok(self.fits(&found)?.then_some(found));

@@ -46,7 +46,9 @@ impl Records<'_> {
         patient: PatientId,
         duplicates: &[DuplicateAllergy],
     ) -> Result<Option<AllergyDenial>, Error> {
-        let (all, now, mut standing) = (self.allergies(patient)?, self.time_of_day()?.millis(), Vec::new());
+        let all = self.allergies(patient)?;
+        let now = self.time_of_day()?.millis();
+        let mut standing = Vec::new();
         let is_doubted = duplicates.len() >= DUPLICATES_MAX
             || duplicates.iter().any(|(_, has_allergy)| *has_allergy != Some(false))
             || self.holds_allergy(patient)?;
@@ -118,7 +120,8 @@ impl Records<'_> {
 
     /// Returns the patient's allergy records, including withdrawn ones, without their documents.
     fn allergies(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, Allergy)>, Error> {
-        let (view, mut found) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut found = Vec::new();
         for registration in readable_registrations(view, patient)? {
             let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
             for (id, row) in all_pages(page, cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {

@@ -74,7 +74,9 @@ impl Records<'_> {
             self.authorize_read(actor, Module::Records, Some(row.unit), Object::Record(*id), Some(row.patient)).await?;
         }
 
-        let (count, mut bytes, mut pinned) = (found.len(), 0, Vec::new());
+        let count = found.len();
+        let mut bytes = 0;
+        let mut pinned = Vec::new();
         for (id, row) in found.into_iter().take(PINNED_MAX) {
             let open = self.decrypt_current(id, row)?;
             bytes += open.document.len() + open.reason.len();
@@ -85,8 +87,8 @@ impl Records<'_> {
         }
         let page = page.into_iter().map(|(id, row)| self.decrypt_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
-        let (all_held, undecided) =
-            (self.held_in_chart(patient)?, OutboxRequests::new(self).pending_warnings(patient)?);
+        let all_held = self.held_in_chart(patient)?;
+        let undecided = OutboxRequests::new(self).pending_warnings(patient)?;
         let mut held = all_held.clone();
         held.retain(|(_, row)| !is_overdue || row.record.as_ref().is_some_and(|record| record.kind == ALLERGY));
         held.retain(|(_, row)| actor.via_program.is_some() || actor.unit.is_none_or(|own| own == row.unit));
@@ -127,7 +129,8 @@ impl Records<'_> {
         patient: PatientId,
         kinds: &[String],
     ) -> Result<Vec<(RecordId, RecordRow)>, Error> {
-        let (view, mut found) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut found = Vec::new();
         if kinds.is_empty() {
             return Ok(found);
         }

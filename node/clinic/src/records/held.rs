@@ -37,7 +37,8 @@ pub(crate) struct DecryptedHeldItem {
 impl Records<'_> {
     /// Returns all held items of a person's chart.
     pub(crate) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
-        let (view, mut all) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut all = Vec::new();
         for patient in readable_registrations(view, patient)? {
             let rows =
                 all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;

@@ -65,7 +65,10 @@ impl Undo<'_> {
         restore: &UndoRequest,
         progress: &mpsc::Sender<RestoredObjects>,
     ) -> Result<UndoPlan, Error> {
-        let (mut fewest, mut plans_without_progress, mut seen, mut until) = (usize::MAX, 0, restore.seen, None);
+        let mut fewest = usize::MAX;
+        let mut plans_without_progress = 0;
+        let mut seen = restore.seen;
+        let mut until = None;
         for round in 0_u32.. {
             let (actor, reading) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
@@ -209,7 +212,8 @@ impl UndoWriter<'_> {
     }
 
     fn document(&self, item: &PlanItem) -> Result<Draft, Error> {
-        let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
+        let versions = (item.seen, item.to.unwrap_or(item.seen));
+        let reason = self.restore.reason.clone();
         match item.subject {
             UndoSubject::Record { id, .. } => {
                 Undo::new(self.requests).record_as_it_was(item.patient, id, versions, reason)

@@ -22,9 +22,11 @@ const ASSERTED_MAX: usize = 20_000;
 impl Undo<'_> {
     /// Returns every actor that `name` may refer to, each with the units in which they work. Blocks.
     pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
-        let (view, name) = (&**self.state(), name.trim().to_lowercase());
+        let view = &**self.state();
+        let name = name.trim().to_lowercase();
         let certificates = certificates(view)?;
-        let (mut ids, mut identity) = (Vec::new(), None);
+        let mut ids = Vec::new();
+        let mut identity = None;
         if let Ok(id) = name.parse::<Id>() {
             ids.push(ActorId::from_bytes(*id.as_bytes()));
         } else if name.contains("://") {

@@ -125,7 +125,8 @@ fn of_patient(
             _ => break,
         }
     }
-    let (of, always) = (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+    let of = AgendaOwner::Patient(patient);
+    let always = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let mut after = None;
     while scope.has(Module::Agenda) && objects.len() <= OBJECTS_MAX {
         let page = rows::agenda(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;

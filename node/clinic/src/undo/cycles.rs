@@ -94,7 +94,9 @@ fn strongly_connected(arrows: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle
     const NEW: usize = usize::MAX;
     let (mut number, mut low) = (vec![NEW; arrows.len()], vec![0; arrows.len()]);
     let mut is_open = vec![false; arrows.len()];
-    let (mut open, mut found, mut count) = (Vec::new(), Vec::new(), 0);
+    let mut open = Vec::new();
+    let mut found = Vec::new();
+    let mut count = 0;
     for start in (0..arrows.len()).filter(|at| !left.contains_key(at)) {
         if number[start] != NEW {
             continue;

@@ -32,7 +32,8 @@ impl Undo<'_> {
         changed_by: String,
     ) -> Result<ScopeDescription, Error> {
         self.check_restore(actor, &scope, ClusterTime::MIN).await?;
-        let (requests, own) = (self.requests.clone(), actor.unit);
+        let requests = self.requests.clone();
+        let own = actor.unit;
         let described = plantao_node_base::work::blocking(move || {
             Undo::new(&requests).describe(own, &scope, &cluster, &changed_by)
         });

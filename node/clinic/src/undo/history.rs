@@ -53,7 +53,8 @@ impl Undo<'_> {
         self.authorize_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
         let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
         self.audit_read(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
-        let (mut versions, mut oldest) = (Vec::new(), row.version);
+        let mut versions = Vec::new();
+        let mut oldest = row.version;
         for version in (1..=row.version).rev().take(VERSIONS_MAX) {
             let Some(kept) = rows::appointment_version(view, id, version)? else { break };
             oldest = version;

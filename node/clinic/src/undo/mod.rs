@@ -70,7 +70,8 @@ impl Undo<'_> {
             // A caller who names no unit gets their own.
             scope.unit = scope.unit.or(actor.unit);
         }
-        let (requests, actor) = (self.requests.clone(), *actor);
+        let requests = self.requests.clone();
+        let actor = *actor;
         let compared =
             plantao_node_base::work::blocking(move || Undo::new(&requests).plan_since(&actor, &scope, at, until)).await;
         compared.map_err(|_| Error::Damaged)?

@@ -29,7 +29,8 @@ pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
 
     // At any time of the day, somebody is waiting and somebody is still to come.
     let present = HOURS.iter().rposition(|hour| *hour <= now.hour()).unwrap_or(0).min(HOURS.len() - 2);
-    let (mut next_patient, mut treated) = (others.iter().cycle(), Vec::new());
+    let mut next_patient = others.iter().cycle();
+    let mut treated = Vec::new();
     for (row, hour) in HOURS.into_iter().enumerate() {
         let start_ms = now.with().time(jiff::civil::time(hour, 0, 0, 0)).build()?.timestamp().as_millisecond();
         let mut bookings = Vec::new();
@@ -55,7 +56,8 @@ pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
     }
     if is_new {
         let in_three_weeks = now.with().time(jiff::civil::time(7, 30, 0, 0)).build()? + jiff::Span::new().days(21);
-        let (start_ms, state) = (in_three_weeks.timestamp().as_millisecond(), AppointmentState::Booked);
+        let start_ms = in_three_weeks.timestamp().as_millisecond();
+        let state = AppointmentState::Booked;
         book(jardins, Booking { patient: debora, practitioner: 1, room: 1, start_ms, service: SERVICES[3], state })
             .await?;
         charts::write_featured(centro, jardins, debora).await?;

@@ -91,7 +91,8 @@ pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow:
             None => manager.invite(request).await?,
         };
         if invited.person.state() == v1::PersonState::Unconfirmed {
-            let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
+            let person_id = invited.person.id;
+            let change = v1::PersonChange::Confirm.into();
             second_person.manage_person(v1::ManagePersonRequest { person_id, change, ..Default::default() }).await?;
         }
         anyhow::Ok(invited.token)

@@ -29,7 +29,8 @@ const CLASSES: [(DataClass, &str, &str); 8] = [
 /// Creates the officer's data, unless an earlier start did. `curious` lacks the officer's rights, and its refused reads raise an
 /// alert.
 pub(crate) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
-    let (read, now_ms) = (Some(LINEARIZABLE), unix_ms(SystemTime::now()));
+    let read = Some(LINEARIZABLE);
+    let now_ms = unix_ms(SystemTime::now());
     let review = officer.get_access_review(v1::GetAccessReviewRequest { read, number: 0 }).await?;
     if !review.reviews.is_empty() {
         return Ok(());
@@ -41,7 +42,8 @@ pub(crate) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result
         let place = Some(Place::NodeId(node.node_id));
         officer.declare_country(v1::DeclareCountryRequest { header: None, place, country: "BR".into() }).await?;
     }
-    let (id, remarks) = (Id::random()?.to_wire(), "Todos os acessos são necessários.".to_owned());
+    let id = Id::random()?.to_wire();
+    let remarks = "Todos os acessos são necessários.".to_owned();
     officer.sign_access_review(v1::SignAccessReviewRequest { header: None, id, remarks }).await?;
     let copy = v1::OpenCopyRequestRequest {
         header: None,
@@ -78,7 +80,8 @@ fn statement() -> v1::Statement {
 
 /// Records a practice incident, and leaves its notices for the visitor to write.
 async fn practise(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
-    let (id, title) = (Id::random()?.to_wire(), "Furto do disco de backup".to_owned());
+    let id = Id::random()?.to_wire();
+    let title = "Furto do disco de backup".to_owned();
     let number = officer
         .open_incident(v1::OpenIncidentRequest { id, title, practice: true, ..Default::default() })
         .await?

@@ -56,7 +56,8 @@ impl ControlRoom {
         let port = super::ports::free_port(USUAL_PORT)?;
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
-        let (board, mut tasks) = (Arc::new(Dashboard::new(cluster, port, lang, guide)), JoinSet::new());
+        let board = Arc::new(Dashboard::new(cluster, port, lang, guide));
+        let mut tasks = JoinSet::new();
         for node in Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?.admin_nodes() {
             tasks.spawn(Arc::clone(&board).watch(node.clone()));
         }
@@ -84,7 +85,8 @@ impl ControlRoom {
         let Some(mut order) = order else { return };
         let outcome = async {
             load.acknowledged_after(Instant::now(), usize::from(!order.mends)).await?;
-            let (since, former_leader) = (Instant::now(), self.board.leader());
+            let since = Instant::now();
+            let former_leader = self.board.leader();
             self.carry_out(&mut order, cluster, stage, printer).await?;
             load.acknowledged_after(Instant::now(), WRITES_TO_CONFIRM).await?;
             Ok(Proof { former_leader, ..self.prove(order, cluster, load, since).await? })
@@ -144,7 +146,8 @@ impl ControlRoom {
         since: Instant,
     ) -> anyhow::Result<Proof> {
         let ledger = load.ledger();
-        let (confirmed, mut readers) = (ledger.acknowledged.len() as u64, Vec::new());
+        let confirmed = ledger.acknowledged.len() as u64;
+        let mut readers = Vec::new();
         let answers = |at| order.mends || order.fault == Fault::Rot || at != order.at;
         for (at, node) in cluster.nodes().iter().enumerate().filter(|(at, node)| node.spec().keyed && answers(*at)) {
             let only = self.client.only(&node.public()).context("a unit is not among the endpoints")?;

@@ -49,7 +49,8 @@ pub(super) async fn serve(listener: TcpListener, board: Arc<Dashboard>) {
 
 async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::http::Result<Response<String>> {
     let header = |name| request.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let (host, path) = (header("host"), request.uri().path());
+    let host = header("host");
+    let path = request.uri().path();
     let is_ours = ["127.0.0.1", "localhost"].iter().any(|name| host == format!("{name}:{}", board.port));
     let (status, (media_type, body)) = match *request.method() {
         Method::GET if is_ours => {

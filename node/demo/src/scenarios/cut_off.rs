@@ -52,7 +52,8 @@ pub(crate) async fn run_scenario(
     let (at, inside) = client_for_node(cluster, client, UNIT)?;
     // These calls do not opt in to provisional work, so they wait until the restarted node has found its leader.
     let slot = free_slot(&inside).await?;
-    let (inside, outside) = (inside.accepting_provisional(), client_for_node(cluster, client, OTHER_UNIT)?.1);
+    let inside = inside.accepting_provisional();
+    let outside = client_for_node(cluster, client, OTHER_UNIT)?.1;
     let unit = Id::from_wire(&slot.unit_id)?;
 
     cluster.cut_off(at)?;

@@ -156,7 +156,8 @@ pub(super) async fn lose_directory(
     account: &mut ImageOutput<'_>,
 ) -> anyhow::Result<()> {
     let stage = DamageSetup::new(cluster, client).await?;
-    let (unit, printer) = (stage.unit.clone(), account.printer);
+    let unit = stage.unit.clone();
+    let printer = account.printer;
     printer.step(&say!(printer.lang, "demo-directory-step", node = unit));
     cluster.stop(stage.at).await?;
     let files = chunk_files(&stage.chunks)?.len() as u64;
@@ -184,7 +185,8 @@ pub(super) async fn corrupt_chunks(
     account: &mut ImageOutput<'_>,
 ) -> anyhow::Result<()> {
     let stage = DamageSetup::new(cluster, client).await?;
-    let (unit, printer) = (stage.unit.clone(), account.printer);
+    let unit = stage.unit.clone();
+    let printer = account.printer;
     printer.step(&say!(printer.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
     // Start with only good copies, so that any damage found later comes from this scenario.
     let before = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;

@@ -33,7 +33,8 @@ pub(super) async fn run_scenario(
     cluster.kill(first).await?;
     let started_at = Instant::now();
     register(&program, unit, "Olívia Porto").await.context("the gateway led to no other unit")?;
-    let (took, second) = (started_at.elapsed(), cluster.position(serving().await?)?);
+    let took = started_at.elapsed();
+    let second = cluster.position(serving().await?)?;
     let [lost, next] = [crate::name(cluster, first)?, crate::name(cluster, second)?];
     let text = printer.timed(&say!(printer.lang, "demo-gateway-moved", lost, next), took);
     printer.detail(&text);

@@ -97,7 +97,8 @@ async fn import(
         printer.progress(&say!(lang, "demo-import"), progress);
     };
     let first = import_once(client, files, &on_progress, printer).await?;
-    let (counts, took) = (counts(&first, printer), Duration::from_millis(first.elapsed_ms));
+    let counts = counts(&first, printer);
+    let took = Duration::from_millis(first.elapsed_ms);
     printer.detail(&printer.timed(&counts, took));
     figures.claim("import_complete", first.is_clean(), say!(lang, "demo-import-complete", counts));
     let goal = say!(
@@ -158,8 +159,8 @@ async fn import(
     let second = import_once(client, files, &on_progress, printer).await?;
     let unchanged =
         [second.patients, second.records, second.appointments, second.images].iter().map(|tally| tally.unchanged).sum();
-    let (unchanged, took) =
-        (printer.format_number(unchanged), printer.seconds(Duration::from_millis(second.elapsed_ms)));
+    let unchanged = printer.format_number(unchanged);
+    let took = printer.seconds(Duration::from_millis(second.elapsed_ms));
     printer.detail(&match second.nothing_changed() {
         true => say!(lang, "demo-nothing-changed", count = unchanged, took),
         false => say!(lang, "demo-something-changed", count = unchanged, took),
@@ -213,7 +214,8 @@ async fn import_once(
 }
 
 fn counts(report: &ImportReport, printer: &Printer) -> String {
-    let (lang, count) = (printer.lang, |tally: ItemCounts| printer.format_number(tally.accepted()));
+    let lang = printer.lang;
+    let count = |tally: ItemCounts| printer.format_number(tally.accepted());
     let of = |tally, what: String| format!("{} {what}", count(tally));
     [
         of(report.patients, say!(lang, "demo-patients")),
@@ -347,10 +349,8 @@ impl FaultInjector<'_> {
         self.wait_for_writes().await?;
         let gap = self.interrupted(at);
         let took_over = name(self.cluster, self.cluster.leader().await?)?;
-        let (text, pause) = (
-            say!(lang, "demo-took-over", killed, leader = took_over),
-            say!(lang, "demo-writes-paused", took = printer.seconds(gap)),
-        );
+        let text = say!(lang, "demo-took-over", killed, leader = took_over);
+        let pause = say!(lang, "demo-writes-paused", took = printer.seconds(gap));
         printer.detail(&format!("{text}; {pause}"));
         self.figures.claim("another_took_over", took_over != killed, text);
         let limit = failover_max(timers);

@@ -54,7 +54,8 @@ impl Links {
     /// Starts a proxy that runs until the process ends, and returns its address.
     pub fn start_proxy(self: &Arc<Self>, route: Route) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind(route.listen)?;
-        let (address, links) = (listener.local_addr()?, Arc::clone(self));
+        let address = listener.local_addr()?;
+        let links = Arc::clone(self);
         thread::spawn(move || {
             for caller in listener.incoming().flatten() {
                 let (links, route) = (Arc::clone(&links), route.clone());
@@ -105,7 +106,8 @@ impl Links {
             Some(name) => name.clone(),
             None => self.owner(caller)?,
         };
-        let (link, callee) = (link(&name, &route.callee), TcpStream::connect(route.target)?);
+        let link = link(&name, &route.callee);
+        let callee = TcpStream::connect(route.target)?;
         caller.set_nodelay(true)?;
         callee.set_nodelay(true)?;
         let ends = [caller.try_clone()?, callee.try_clone()?];

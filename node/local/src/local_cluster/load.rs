@@ -249,7 +249,8 @@ async fn write(client: &Cluster, stage: &LoadFixture, shared: &Shared, nth: u64)
         shared.with(|ledger| ledger.failed += 1);
         return;
     };
-    let (object, sent) = (stage.object(nth), Instant::now());
+    let object = stage.object(nth);
+    let sent = Instant::now();
     let written = match object {
         ObjectKind::Booking => client.book(stage.booking(id, nth)).await,
         ObjectKind::Record => client.add_record(stage.record(id, nth)).await,

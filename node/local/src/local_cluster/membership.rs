@@ -78,7 +78,8 @@ impl LocalCluster {
     async fn init_first_node(&mut self) -> Result<(), Error> {
         let recovery = self.recovery_file();
         self.issue_node(0, Identity::Node { cluster: self.cluster.clone(), id: 1 }, "node")?;
-        let (cluster, recovery) = (self.cluster.to_string(), text(&recovery)?.to_owned());
+        let cluster = self.cluster.to_string();
+        let recovery = text(&recovery)?.to_owned();
         let mut arguments = vec!["--cluster", &cluster, "--recovery-file", &recovery];
         // `init` needs the settings too, because they decide the cluster's format level.
         let settings = self.settings.clone();

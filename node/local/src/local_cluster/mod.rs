@@ -238,7 +238,8 @@ impl LocalCluster {
 
     /// Starts a node's process without waiting. A running node is left alone.
     pub fn spawn(&mut self, at: usize) -> Result<(), Error> {
-        let (program, mut settings) = (self.program_of(at)?, self.settings.clone());
+        let program = self.program_of(at)?;
+        let mut settings = self.settings.clone();
         settings.extend(self.move_behind_proxy(at)?);
         let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;
         // A process that has exited by itself must not count as running.

@@ -40,7 +40,8 @@ pub(super) fn archive_status(
     archiver: &Archiver,
     images: &ImagesReport,
 ) -> Result<v1::GetArchiveResponse, Error> {
-    let (status, now) = (archiver.status(), requests.consensus().cluster_time());
+    let status = archiver.status();
+    let now = requests.consensus().cluster_time();
     let applied_index = requests.consensus().progress().index;
     let copies = Backup::all(&**requests.state(), now)?.into_iter().map(|backup| wire_copy(&backup));
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
@@ -73,7 +74,8 @@ pub(super) fn archive_status(
 }
 
 fn recovery_keys(requests: &Requests) -> Result<Vec<v1::Paper>, Error> {
-    let (view, mut recovery_keys) = (&**requests.state(), Vec::new());
+    let view = &**requests.state();
+    let mut recovery_keys = Vec::new();
     for number in 1..=rows::cluster(view)?.map_or(0, |row| row.epoch) {
         recovery_keys
             .extend(rows::recovery_key_made_at(view, number)?.map(|at| v1::Paper { number, made_ms: at.millis() }));
@@ -86,7 +88,8 @@ fn has_leader(requests: &Requests) -> bool {
 }
 
 fn wire_copy(backup: &Backup) -> v1::ArchiveCopy {
-    let (content, medium) = (&backup.row.content, backup.row.medium.as_ref());
+    let content = &backup.row.content;
+    let medium = backup.row.medium.as_ref();
     let text = |of: fn(&CopyMedium) -> &String| medium.map(of).cloned().unwrap_or_default();
     let checks = backup.row.checks;
     v1::ArchiveCopy {
@@ -204,7 +207,8 @@ pub(super) fn missing_chunks(from: MissingCursor, page: MissingChunks) -> v1::Li
 }
 
 pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
-    let (copy, is_unattended) = (request.copy.unwrap_or_default(), actor.role == Role::Node);
+    let copy = request.copy.unwrap_or_default();
+    let is_unattended = actor.role == Role::Node;
     let kinds = [CopyKind::Disk, CopyKind::Folder, CopyKind::Share, CopyKind::Bucket];
     let found = kinds.into_iter().find(|one| wire_copy_kind(*one) == copy.kind());
     let medium = found.filter(|_| !request.forget).map(|kind| CopyMedium {
@@ -283,8 +287,9 @@ pub(super) fn parse_scenario(wire: v1::DrillScenario) -> Result<DrillScenario, E
 }
 
 pub(super) fn drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
-    let (drills, now, nodes) =
-        (rows::drills(requests.state(), DRILLS_READ_MAX)?, requests.consensus().cluster_time(), requests.nodes()?);
+    let drills = rows::drills(requests.state(), DRILLS_READ_MAX)?;
+    let now = requests.consensus().cluster_time();
+    let nodes = requests.nodes()?;
     let scenarios = DrillScenario::ALL.map(|one| {
         let record = ScenarioResults::from_drills(one, &drills);
         let restored_ms = record.restored_at.map_or(0, ClusterTime::millis);

@@ -58,7 +58,8 @@ pub(crate) struct Backup {
 impl Backup {
     pub(crate) fn all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
         let incarnation = rows::cluster(view)?.map_or(0, |row| row.incarnation());
-        let (restored_at, records_checks) = (restored_at(view)?, records_checks(view)?);
+        let restored_at = restored_at(view)?;
+        let records_checks = records_checks(view)?;
         let copy = |(id, row): (CopyId, CopyRow)| {
             let predates_restore = Some(row.backed_up_at) < restored_at;
             Self { id, row, now, incarnation, records_checks, predates_restore }
@@ -88,7 +89,9 @@ impl Backup {
 
     /// Returns the reasons why a restore from this copy could fail. The first finding explains the others.
     pub(crate) fn faults(&self, name: &str) -> Vec<Finding> {
-        let (hours, days, missing) = (self.age_ms() / HOUR_MS, self.age_ms() / DAY_MS, self.row.content.missing_chunks);
+        let hours = self.age_ms() / HOUR_MS;
+        let days = self.age_ms() / DAY_MS;
+        let missing = self.row.content.missing_chunks;
         let late = self.is_overdue().then(|| match self.kind() {
             Some(CopyKind::Bucket) => BUCKET_LATE.with([&name, &hours]),
             _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.with([&name, &days]),
@@ -102,7 +105,8 @@ impl Backup {
 
     /// Returns the finding that no recent trial has restored this copy. A trial is a task only where the cluster would record it.
     pub(crate) fn untried_finding(&self, name: &str) -> Finding {
-        let (place, copy) = (shell_word(self.place()), self.short_id());
+        let place = shell_word(self.place());
+        let copy = self.short_id();
         match self.kind().filter(|_| self.records_checks) {
             Some(CopyKind::Disk) => DISK_UNTRIED.with([&name, &place, &copy]),
             Some(CopyKind::Bucket) => BUCKET_UNTRIED.with([&name, &place, &copy]),

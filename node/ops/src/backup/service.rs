@@ -199,7 +199,8 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     }
 
     async fn start_drill(&self, request: Request<v1::StartDrillRequest>) -> RpcResult<v1::StartDrillResponse> {
-        let (actor, request) = (self.authorize_operator(&request)?, request.into_inner());
+        let actor = self.authorize_operator(&request)?;
+        let request = request.into_inner();
         let starting = async {
             let scenario = convert::parse_scenario(request.scenario())?;
             let number = self.drills.start(actor, scenario, Some(request.copy).filter(|copy| !copy.is_empty())).await?;
@@ -214,7 +215,8 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         &self,
         request: Request<Streaming<v1::RestoreOnTrialRequest>>,
     ) -> RpcResult<Self::RestoreOnTrialStream> {
-        let (actor, (answers, receiver)) = (self.authorize_copier(&request)?, mpsc::unbounded_channel());
+        let actor = self.authorize_copier(&request)?;
+        let (answers, receiver) = mpsc::unbounded_channel();
         let started =
             self.drills.start_trial(actor, BackupFileStream { pieces: request.into_inner(), responses: answers }).await;
         respond(started.map(|()| UnboundedReceiverStream::new(receiver).map(Ok).boxed()))

@@ -98,7 +98,8 @@ impl rpc::admin::CertificateService for CertificateServices {
         _: Request<v1::GetCertificateRequest>,
     ) -> Result<Response<v1::GetCertificateResponse>, Status> {
         let credentials = self.tls.client().credentials();
-        let (leaf, list) = (credentials.leaf(), self.tls.revocations().current());
+        let leaf = credentials.leaf();
+        let list = self.tls.revocations().current();
         let certified = credentials.certified_key();
         let id = certified.cert.first().and_then(CertificateId::of);
         let status = self.tls.status().borrow().clone();
@@ -139,7 +140,8 @@ impl rpc::admin::CertificateService for CertificateServices {
     ) -> Result<Response<v1::InstallCertificateResponse>, Status> {
         self.authorize_operator(&request)?;
         let pending = self.pending_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
-        let (pem, key) = (request.into_inner().certificate_pem, Arc::clone(&pending));
+        let pem = request.into_inner().certificate_pem;
+        let key = Arc::clone(&pending);
         let leaf = self.install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;
         self.clear_pending_request(&pending);
         let credentials = self.tls.client().credentials();

@@ -66,7 +66,8 @@ impl rpc::admin::ClusterService for AdminServices {
             let behind = member.matched.map(|matched| self.log_ages.age_after(matched, Instant::now()));
             let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
             let lock = self.about.locks.may_hold_old_keys(member.id).ok().flatten();
-            let (is_locked, may_hold_old_keys) = (lock.is_some(), lock == Some(true));
+            let is_locked = lock.is_some();
+            let may_hold_old_keys = lock == Some(true);
             v1::Member {
                 medium: crate::members::medium(self.requests.view(), member.id).unwrap_or_default(),
                 disk_fails,

@@ -30,7 +30,8 @@ fn name(text: &str) -> Checked<String> {
 }
 
 pub(super) async fn add_draft(requests: &Requests, message: &v1::AddComputerRequest) -> Checked<Draft> {
-    let (name, unit) = (name(&message.name)?, convert::unit_id("unit_id", &message.unit_id)?);
+    let name = name(&message.name)?;
+    let unit = convert::unit_id("unit_id", &message.unit_id)?;
     let new = NewComputer { name, unit, quota_bytes: message.quota_bytes, every_ms: message.every_ms };
     ComputerAccounts::new(requests).add_computer_draft(new).await
 }
@@ -98,7 +99,8 @@ pub(super) async fn list(
     chunk_maintenance: &ChunkMaintenance,
     (actor, reading): ReadContext,
 ) -> Checked<v1::ListComputersResponse> {
-    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
     let by_links_ms = chunk_maintenance.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
     let mut list = v1::ListComputersResponse { as_of: convert::as_of(&reading, requests.node()), ..Default::default() };
     for (row, status_of_backup) in

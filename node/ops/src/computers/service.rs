@@ -29,7 +29,8 @@ impl ComputerServices {
         (method, header): (&'static str, &Option<v1::RequestHeader>),
         draft: Result<Draft, Error>,
     ) -> Result<WriteResult, Status> {
-        let (who, canonical) = (caller(request)?, request.get_ref().encode_to_vec());
+        let who = caller(request)?;
+        let canonical = request.get_ref().encode_to_vec();
         let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let written = match draft {
             Ok(draft) => Calls::new(&self.requests).write(&who, header, method, &canonical, draft).await,
@@ -44,7 +45,8 @@ macro_rules! service {
     (|$own:ident, $message:ident| $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
         impl rpc::public::ComputerService for ComputerServices {
             $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
-                let ($own, $message) = (self, request.get_ref());
+                let $own = self;
+let $message = request.get_ref();
                 let written = $own.write(&request, ($label, &$message.header), $draft).await?;
                 Ok(Response::new(v1::$response { outcome: convert::outcome(written) }))
             })*

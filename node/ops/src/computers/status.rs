@@ -53,7 +53,8 @@ pub(crate) fn backup_statuses(
     if rows.is_empty() {
         return Ok(Vec::new());
     }
-    let (view, now) = (&**requests.state(), requests.consensus().cluster_time());
+    let view = &**requests.state();
+    let now = requests.consensus().cluster_time();
     let holders = ChunkHolders::read(view)?;
     rows.into_iter().map(|row| BackupStatus::compute(view, &holders, &row, now).map(|status| (row, status))).collect()
 }
@@ -68,7 +69,8 @@ pub(crate) fn needs_new_script(view: &dyn View, row: &ComputerRow, status: Backu
 /// Returns the reasons why a restore of this computer could fail. The first finding explains the others.
 pub(crate) fn faults(requests: &Requests, row: &ComputerRow, status: BackupStatus) -> Result<Vec<Finding>, ViewFault> {
     // restic's pruning may delete packs that no index names before it replaces the index.
-    let (name, is_pruning) = (&row.name, row.damage.is_none() && row.may_prune(requests.consensus().cluster_time()));
+    let name = &row.name;
+    let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().cluster_time());
     let faults = first_explains_rest([
         (status.state == ComputerBackupState::NeedsRepair && !is_pruning).then(|| COMPUTER_DAMAGED.with([name])),
         status.is_expired.then(|| COMPUTER_EXPIRED.with([name])),
@@ -83,7 +85,8 @@ pub(crate) fn faults(requests: &Requests, row: &ComputerRow, status: BackupStatu
 }
 
 pub(crate) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
-    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
     for (row, status) in backup_statuses(requests, rows::computers(view)?)? {
         if status.state == ComputerBackupState::Removed {
             continue;

@@ -51,7 +51,8 @@ impl ErasureReport {
     pub(crate) fn build(view: &dyn View, erasure: ErasureRow) -> Result<Option<Self>, ViewFault> {
         let ErasureProgress::Erased { at: erased_at, purge: number } = erasure.stage else { return Ok(None) };
         let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
-        let (chunks, mut places) = (chunks_left(view, &patients)?, Vec::new());
+        let chunks = chunks_left(view, &patients)?;
+        let mut places = Vec::new();
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
             // `Stolen` takes precedence, because a stolen disk may have been copied before it was found and destroyed.
             let destroyed = rows::destroyed_at(view, holder)?.map(KeyLocationState::Destroyed);
@@ -62,11 +63,13 @@ impl ErasureReport {
             )
         };
         for (node, row) in rows::every_node(view)? {
-            let (holder, is_in_use, purged) =
-                (KeyHolder::Node(node), !layout::is_removed(view, node)?, purge::last_purge(view, node)?);
+            let holder = KeyHolder::Node(node);
+            let is_in_use = !layout::is_removed(view, node)?;
+            let purged = purge::last_purge(view, node)?;
             let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
-            let (label, name) = (format!("{} ({node})", row.description.name), row.description.name);
+            let label = format!("{} ({node})", row.description.name);
+            let name = row.description.name;
             places.push(KeyLocation {
                 holder,
                 name,
@@ -82,7 +85,9 @@ impl ErasureReport {
         let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
         for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
             let keys_from = row.medium.as_ref().and_then(|medium| medium.oldest_keys_at);
-            let (holder, label, name) = (KeyHolder::Copy(id), row.label(id), row.content.location);
+            let holder = KeyHolder::Copy(id);
+            let label = row.label(id);
+            let name = row.content.location;
             // A restore learns what its archive copy holds, but not when that copy was last updated.
             let seen_at =
                 restored_at(view)?.filter(|_| is_in_use).map_or(row.backed_up_at, |at| at.max(row.backed_up_at));
@@ -108,7 +113,9 @@ impl ErasureReport {
 
     /// Returns the report as JSON, its signature, and the cluster's public key.
     pub(crate) fn sign(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
-        let (view, keys, erasure) = (&**requests.state(), Privacy::new(requests).signing_keys()?, &self.erasure);
+        let view = &**requests.state();
+        let keys = Privacy::new(requests).signing_keys()?;
+        let erasure = &self.erasure;
         let time = |time: ClusterTime| format_rfc3339(time.millis());
         let person = |actor: Option<Actor>| {
             let Some(actor) = actor else { return Ok::<_, Error>(None) };
@@ -172,8 +179,8 @@ impl ErasureReport {
 
 /// Counts for each node the chunks of these patients that are not deleted yet, whether or not they have a tombstone.
 fn chunks_left(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<BTreeMap<NodeId, u64>, ViewFault> {
-    let (is_theirs, mut left) =
-        (|patient: Option<PatientId>| patient.is_some_and(|id| patients.contains(&id)), BTreeMap::new());
+    let is_theirs = |patient: Option<PatientId>| patient.is_some_and(|id| patients.contains(&id));
+    let mut left = BTreeMap::new();
     for (id, upload) in
         rows::closed_uploads(view, rows::PAGE_ROWS_MAX)?.iter().filter(|(_, row)| is_theirs(row.patient))
     {

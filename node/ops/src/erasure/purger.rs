@@ -100,7 +100,8 @@ impl Purger {
             Ok(!consensus.is_leader() || consensus.status().members.iter().all(has_it))
         })
         .await?;
-        let (started_at, mut term) = (Instant::now(), consensus.status().term);
+        let started_at = Instant::now();
+        let mut term = consensus.status().term;
         while !consensus.purge_log_step(index).await? {
             ensure!(started_at.elapsed() < STEP_TIME_MAX, "the Raft log has not been compacted yet");
             sleep(POLL_INTERVAL).await;
@@ -132,7 +133,8 @@ impl Purger {
 
     /// Whether a responding member with a lower node id has not purged yet.
     fn lower_member_must_purge_first(&self) -> anyhow::Result<bool> {
-        let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
+        let view = &**self.requests.state();
+        let consensus = self.requests.consensus();
         for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {
             if purge::last_purge(view, NodeId(member.id))?.number < purge::requested(view)?.requested
                 && links::is_reachable(consensus, member.id)

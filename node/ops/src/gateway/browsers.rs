@@ -76,7 +76,8 @@ impl UnitOutages {
 
 impl Gateway {
     pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStatus)>, Error> {
-        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let view = &**self.requests().state();
+        let now = self.requests().time_of_day()?;
         let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
         let standing = browser.status(view, now)?;
         Ok((standing != BrowserStatus::Lapsed).then_some((browser, standing)))
@@ -84,7 +85,8 @@ impl Gateway {
 
     /// Lists all browsers that have not lapsed.
     pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
-        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let view = &**self.requests().state();
+        let now = self.requests().time_of_day()?;
         let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.status(view, now)?, browser)));
         let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
         Ok(judged
@@ -96,7 +98,8 @@ impl Gateway {
 
     /// Records that `person` has signed in with this browser at this node's web app.
     pub(crate) async fn note_browser(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
-        let (requests, now) = (self.requests(), self.requests().time_of_day()?);
+        let requests = self.requests();
+        let now = self.requests().time_of_day()?;
         let is_fresh = |known: &Browser| {
             known.node == requests.node() && now.millis() - known.signed_in_at.millis() < SIGN_IN_NOTED_EVERY_MS
         };

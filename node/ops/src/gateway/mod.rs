@@ -106,7 +106,8 @@ struct Observations {
 
 impl Gateway {
     pub fn new(parts: GatewayParts) -> Self {
-        let (open_state, observations) = (watch::Sender::new(None), Mutex::default());
+        let open_state = watch::Sender::new(None);
+        let observations = Mutex::default();
         Self(Arc::new(Inner {
             parts,
             open_state,
@@ -158,7 +159,8 @@ impl Gateway {
     /// Refreshes the cached row. Ignores a read error, because unreadable rows stop the node.
     fn read_row(&self) {
         let Ok(row) = self.row() else { return };
-        let (known, row) = (self.open_state(), row.filter(|row| row.is_open));
+        let known = self.open_state();
+        let row = row.filter(|row| row.is_open);
         let secrets = |row: &Row| {
             let secrets = People::new(self.requests()).decrypt_gateway_secrets(&row.secrets).ok()?;
             let key = GatewayKey::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;

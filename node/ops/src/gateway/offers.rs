@@ -11,7 +11,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(3);
 
 impl Gateway {
     pub(crate) fn own_signs(&self) -> Signs {
-        let (consensus, condition) = (self.requests().consensus(), self.0.parts.outages.condition());
+        let consensus = self.requests().consensus();
+        let condition = self.0.parts.outages.condition();
         let writes = (condition.is_confirmed || condition.lasting < ELECTION_TIME_MAX)
             && !self.requests().keyring().is_sealed()
             && consensus.disk_fault(consensus.node()).is_none();

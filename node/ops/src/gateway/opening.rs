@@ -215,7 +215,8 @@ impl Gateway {
         account: Option<&OrderingAccount>,
         request: OpenRequest,
     ) -> Result<GatewayDraft, OpenError> {
-        let (OpenRequest { name, ports, source }, mut next) = (request, before.clone());
+        let OpenRequest { name, ports, source } = request;
+        let mut next = before.clone();
         account.into_iter().for_each(|account| next.adopt(account));
         let GatewayDraft { mut row, mut secrets } = next;
         let generation = self.key_generation();
@@ -269,7 +270,8 @@ impl Gateway {
         gateway: &mut GatewayDraft,
         session: Option<&AcmeSession>,
     ) -> Result<(), OpenError> {
-        let (name, ports) = (gateway.row.name.clone(), gateway.row.ports);
+        let name = gateway.row.name.clone();
+        let ports = gateway.row.ports;
         let mut meanwhile = if before.row.is_open { before.clone() } else { gateway.clone() };
         if session.is_some() {
             (meanwhile.row.thumbprint, meanwhile.row.ports.challenge) =
@@ -285,8 +287,8 @@ impl Gateway {
                 acme::try_challenge(&name, ports.challenge, session.thumbprint())
             })
             .await?;
-            let (own, now) =
-                (gateway.row.validity.and(gateway.key()), self.requests().consensus().corrected_clock_time());
+            let own = gateway.row.validity.and(gateway.key());
+            let now = self.requests().consensus().corrected_clock_time();
             let advice = async { session.renewal_advice(own.as_ref()?).await }.await.map(|(from, _)| from);
             if gateway.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
                 (gateway.secrets.certificate_pem, gateway.secrets.key_pem) =
@@ -305,7 +307,8 @@ impl Gateway {
             return Ok(());
         }
         let probe = || async {
-            let (shown, open) = (certificate_at(&name, ports.browsers).await?, self.open_state());
+            let shown = certificate_at(&name, ports.browsers).await?;
+            let open = self.open_state();
             // A unit may have renewed the certificate already, if the CA advised that.
             let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
             anyhow::ensure!(shown == current.leaf(), Phrase("service-another-server-answers"));
@@ -350,7 +353,8 @@ async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F
 where
     F: Future<Output = anyhow::Result<()>>,
 {
-    let (deadline, mut why) = (Instant::now() + PROPAGATION_TIME_MAX, Phrase("service-no-answer-in-time").into());
+    let deadline = Instant::now() + PROPAGATION_TIME_MAX;
+    let mut why = Phrase("service-no-answer-in-time").into();
     while let Ok(tried) = timeout_at(deadline, attempt()).await {
         let Err(error) = tried else { return Ok(()) };
         why = error_text(error.root_cause());

@@ -47,7 +47,8 @@ impl VisitorOrigin {
     /// Reads the origin and the visitor's first byte. An off-site node of version 0.4.0 sends no origin when it has no fresh
     /// report from the serving unit.
     pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<(Self, u8)> {
-        let (mut origin, first) = (Self::default(), stream.read_u8().await?);
+        let mut origin = Self::default();
+        let first = stream.read_u8().await?;
         if first != ORIGIN_TAG {
             return Ok((origin, first));
         }

@@ -61,7 +61,8 @@ impl Gateway {
 
     async fn forward_port(&self, port: u16, to: TunnelPort, offer: Sign) {
         let Some(listener) = self.bind(port).await else { return };
-        let (serving_unit, (arrive, mut arrivals)) = (watch::Sender::new(None), mpsc::channel(1));
+        let serving_unit = watch::Sender::new(None);
+        let (arrive, mut arrivals) = mpsc::channel(1);
         let seating = async {
             let mut seats = ConnectionLimiter::new(CONNECTIONS_MAX);
             while let Some((visitor, source)) = arrivals.recv().await {
@@ -78,7 +79,8 @@ impl Gateway {
     async fn choose_serving_unit(&self, offer: Sign, serving_unit: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
-            let (mut fit, current) = (self.units_offering(&status, offer), *serving_unit.borrow());
+            let mut fit = self.units_offering(&status, offer);
+            let current = *serving_unit.borrow();
             // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
             if offer == Sign::ServesVisitors && fit.iter().any(|node| !self.is_overdue(*node)) {
                 fit.retain(|node| !self.is_overdue(*node));
@@ -129,9 +131,12 @@ async fn run_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
     // through.
     let mut pace = interval(TUNNEL_EVERY);
     pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut lobby, turns) = (ConnectionLimiter::new(CONNECTIONS_MAX), Arc::new(Mutex::new(pace)));
+    let mut lobby = ConnectionLimiter::new(CONNECTIONS_MAX);
+    let turns = Arc::new(Mutex::new(pace));
     loop {
-        let ((mut visitor, source), arrive, turns) = (accept(listener).await, arrive.clone(), Arc::clone(&turns));
+        let (mut visitor, source) = accept(listener).await;
+        let arrive = arrive.clone();
+        let turns = Arc::clone(&turns);
         let task = tokio::spawn(async move {
             if matches!(timeout(WAIT_MAX, visitor.read_u8()).await, Ok(Ok(TLS_HANDSHAKE))) {
                 turns.lock().await.tick().await;

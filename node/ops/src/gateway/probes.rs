@@ -33,7 +33,9 @@ pub(super) enum ProbeFault {
 
 impl Gateway {
     pub(super) async fn run_probes(&self) {
-        let (mut gateway, mut failures, mut changed_at) = (self.0.open_state.subscribe(), 0, Instant::now());
+        let mut gateway = self.0.open_state.subscribe();
+        let mut failures = 0;
+        let mut changed_at = Instant::now();
         let mut fingerprint = self.config_fingerprint();
         loop {
             let open = gateway.borrow_and_update().clone();

@@ -99,9 +99,13 @@ pub(crate) struct FailoverReadiness {
 
 impl Gateway {
     pub(crate) fn readiness(&self) -> Result<Vec<FailoverReadiness>, Error> {
-        let (consensus, open) = (self.requests().consensus(), self.open_state());
-        let (status, browsers) = (consensus.status(), self.browsers()?);
-        let (view, now, mark) = (self.requests().view(), self.requests().time_of_day()?, self.config_fingerprint());
+        let consensus = self.requests().consensus();
+        let open = self.open_state();
+        let status = consensus.status();
+        let browsers = self.browsers()?;
+        let view = self.requests().view();
+        let now = self.requests().time_of_day()?;
+        let mark = self.config_fingerprint();
         let stores = |node: &u64| self.capabilities_of(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
         let topology = open
@@ -113,8 +117,8 @@ impl Gateway {
         };
         let every_node = plantao_node_rules::rows::every_node(view)?;
         let all: Vec<_> = devices(view)?.into_iter().filter(|_| open.is_some()).map(judge).collect::<Result<_, _>>()?;
-        let (serving_units, has_off_site_node) =
-            (self.units_offering(&status, Sign::ServesVisitors), self.reaches_off_site_node(&status));
+        let serving_units = self.units_offering(&status, Sign::ServesVisitors);
+        let has_off_site_node = self.reaches_off_site_node(&status);
         let is_certified = open
             .as_ref()
             .and_then(|open| open.row.validity)

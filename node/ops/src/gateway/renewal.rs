@@ -52,9 +52,11 @@ impl Gateway {
 
     /// Renews when due, and returns once the gateway's row has changed. If two units order at once, the rules keep one result.
     async fn renew_in_turn(&self, open: &Arc<OpenGateway>, attempts: &mut u32) -> Option<()> {
-        let (validity, (secrets, key)) = (open.row.validity?, open.secrets.as_ref()?);
+        let validity = open.row.validity?;
+        let (secrets, key) = open.secrets.as_ref()?;
         let turn = TURN_MAX.min(Duration::from_millis(validity.1.millis().abs_diff(validity.0.millis()) / 18));
-        let (consensus, mut advice) = (self.requests().consensus(), None);
+        let consensus = self.requests().consensus();
+        let mut advice = None;
         let (mut ask_at, mut since) = (Instant::now(), Instant::now());
         while Arc::ptr_eq(open, &self.open_state()?) {
             if Instant::now() >= ask_at {

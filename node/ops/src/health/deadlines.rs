@@ -29,7 +29,8 @@ pub(crate) struct Deadline {
 
 impl Deadline {
     fn new(topic: &str, since_ms: i64, term_ms: i64, text: String) -> Self {
-        let (id, at_ms) = (format!("{topic}.{since_ms}.{term_ms}"), since_ms.saturating_add(term_ms));
+        let id = format!("{topic}.{since_ms}.{term_ms}");
+        let at_ms = since_ms.saturating_add(term_ms);
         Self { id, at_ms, notice_ms: DAY_MS.min(term_ms / 3), text }
     }
 }
@@ -50,10 +51,11 @@ impl Deadlines {
 
     /// Returns the deadlines of this node's own provisional work.
     pub(crate) fn of_own_outbox(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
-        let (report, status) =
-            (OutboxRequests::new(&self.requests).outbox_report()?, self.requests.consensus().status());
+        let report = OutboxRequests::new(&self.requests).outbox_report()?;
+        let status = self.requests.consensus().status();
         let since_ms = self.outages.condition().confirmed_at.unwrap_or_default().millis();
-        let (name, topic) = (links::name(&status, status.node), |what| format!("{what}-{}", status.node));
+        let name = links::name(&status, status.node);
+        let topic = |what| format!("{what}-{}", status.node);
         let remedy = report.extension_until.map(|_| say!(lang, "deadline-may-extend")).unwrap_or_default();
         let work =
             Deadline::new(&topic("work"), since_ms, report.limit_ms, say!(lang, "deadline-own-work", name, remedy));
@@ -70,7 +72,8 @@ impl Deadlines {
     /// Returns the deadlines of a unit that has been silent since `since`. Without internet, the unit cannot announce them
     /// itself.
     pub(crate) fn of_silent_unit(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
-        let (view, name) = (self.requests.view(), self.locks.name_of(node));
+        let view = self.requests.view();
+        let name = self.locks.name_of(node);
         let set_ms = PostedFact::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
         let term_ms = rows::home_unit(view, node)?.and(Majority::new(&self.requests).limit_for(set_ms));
         let all = [
@@ -84,7 +87,9 @@ impl Deadlines {
     }
 
     pub(crate) fn of_silent_units(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
-        let (consensus, condition, mut all) = (self.requests.consensus(), self.outages.condition(), Vec::new());
+        let consensus = self.requests.consensus();
+        let condition = self.outages.condition();
+        let mut all = Vec::new();
         for one in consensus.status().members.iter().filter(|one| consensus.reachability().silent_for(one.id).is_some())
         {
             let incident = rows::incident(self.requests.view(), &format!("silent-{}", one.id))?;
@@ -98,13 +103,15 @@ impl Deadlines {
 
     /// Returns the deadlines of certificates and secrets. Only each holder's longest-lasting certificate counts.
     pub(crate) fn of_credentials(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
-        let (view, mut longest) = (self.requests.view(), BTreeMap::<String, Deadline>::new());
+        let view = self.requests.view();
+        let mut longest = BTreeMap::<String, Deadline>::new();
         let ending = |id, at_ms, text| Deadline { id, at_ms, notice_ms: DAY_MS, text };
         // Leases stand still without a majority.
-        let (clock, is_running) = (rows::lease_clock(view)?, self.outages.condition().is_confirmed);
+        let clock = rows::lease_clock(view)?;
+        let is_running = self.outages.condition().is_confirmed;
         for row in rows::certificates(view)?.into_iter().filter(|row| row.revoked_at.is_none()) {
-            let (name, serial) =
-                (row.certificate.identity.splitn(4, '/').last().unwrap_or_default(), &row.certificate.serial);
+            let name = row.certificate.identity.splitn(4, '/').last().unwrap_or_default();
+            let serial = &row.certificate.serial;
             let days = i64::from(row.used_day) + i64::from(LEASE_DAYS) - i64::from(clock.day);
             let lapse_ms = row.days_left(&clock).and(clock.since).map(|today| today.millis() + days * DAY_MS);
             let end_ms = row.certificate.not_after.millis();

@@ -60,13 +60,15 @@ impl Protection {
 
     /// Today's facts, and the time without writes within `period`.
     pub(crate) fn facts(&self, period: Interval, proof: Option<&proof::ProofReport>) -> Result<ProtectionFacts, Error> {
-        let (view, now) = (&**self.requests.state(), self.requests.consensus().cluster_time());
+        let view = &**self.requests.state();
+        let now = self.requests.consensus().cluster_time();
         let archive = self.about.archiver.status();
         let whole =
             stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
-        let (everybody, restored_at) = (rows::people(view)?, plantao_node_rules::ops::backup::restored_at(view)?);
+        let everybody = rows::people(view)?;
+        let restored_at = plantao_node_rules::ops::backup::restored_at(view)?;
         let now_of_day = self.requests.time_of_day()?;
         let people = PeopleFacts {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
@@ -136,7 +138,8 @@ impl Protection {
         let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
         let mut days_left =
             BTreeMap::from([(own, (self.about.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
-        let (clock, mut leased) = (rows::lease_clock(view)?, 0);
+        let clock = rows::lease_clock(view)?;
+        let mut leased = 0;
         for row in rows::certificates(view)?
             .into_iter()
             .filter(|row| row.revoked_at.is_none() && row.days_left(&clock) != Some(0))

@@ -51,7 +51,8 @@ impl WantedRoots {
 
 /// Whether the member unit `node` may fetch this root key: it needs the key, and has never reported having it.
 pub(crate) fn may_fetch(view: &dyn View, node: NodeId, root: KeyId) -> Result<bool, ViewFault> {
-    let (WantedRoots { current, next }, held) = (WantedRoots::read(view)?, rows::root_held(view, node)?);
+    let WantedRoots { current, next } = WantedRoots::read(view)?;
+    let held = rows::root_held(view, node)?;
     let has_next = next.is_some() && held == next;
     Ok([current, next].contains(&Some(root))
         && held != Some(root)
@@ -71,7 +72,8 @@ const KEY_SOURCE_SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Whether another reachable unit has the current root key, according to the rows.
 pub(crate) fn has_root_key_source(requests: &Requests) -> Result<bool, ViewFault> {
-    let (view, consensus) = (&**requests.state(), requests.consensus());
+    let view = &**requests.state();
+    let consensus = requests.consensus();
     let WantedRoots { current, next } = WantedRoots::read(view)?;
     for unit in consensus.status().members.iter().filter(|one| one.member.keyed && one.id != consensus.node()) {
         let held = rows::root_held(view, NodeId(unit.id))?;
@@ -138,7 +140,8 @@ impl RotationFollower {
 
     /// Fetches, stores and reports the root keys that the rows ask for. A joining unit gets its first root key in `join`.
     async fn sync_root_keys(&self) -> anyhow::Result<()> {
-        let (WantedRoots { current, next }, keyring) = (WantedRoots::read(self.view())?, self.requests.keyring());
+        let WantedRoots { current, next } = WantedRoots::read(self.view())?;
+        let keyring = self.requests.keyring();
         let mut newest = None;
         for id in [current, next].into_iter().flatten() {
             if !keyring.has_root(id) {
@@ -182,7 +185,8 @@ impl RotationFollower {
                 return Ok(Some(RotationStep::Switch(row.root)));
             }
         }
-        let (head, key) = (rows::privacy_head(view)?, rows::cluster_signing_keys(view)?.pop().map(|row| row.after));
+        let head = rows::privacy_head(view)?;
+        let key = rows::cluster_signing_keys(view)?.pop().map(|row| row.after);
         let is_current = |signed: &ListSignature| {
             signed.list_length == head.list_length && key.is_none_or(|key| key == signed.cluster_key)
         };
@@ -207,7 +211,8 @@ impl RotationFollower {
                     self.requests.consensus().progress().time,
                 )?;
                 let list = Privacy::new(&self.requests).sign_erasure_list(until)?;
-                let (listed, cluster_key) = (list.keys.len() as u64, Tag(list.cluster_key.0));
+                let listed = list.keys.len() as u64;
+                let cluster_key = Tag(list.cluster_key.0);
                 let signature = list.signature.as_slice().try_into()?;
                 Command::SignErasureList(SignErasureList(ListSignature {
                     list_length: listed,

@@ -39,7 +39,8 @@ impl rpc::admin::KeyService for KeyServices {
         request: Request<v1::ProposeRotationRequest>,
     ) -> Result<Response<v1::ProposeRotationResponse>, Status> {
         let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
-        let (message, cost) = (request.get_ref(), self.slots().map_err(to_status)?.cost());
+        let message = request.get_ref();
+        let cost = self.slots().map_err(to_status)?.cost();
         let _turn = self.stretching_permit.acquire().await;
         let privacy = Privacy::new(&self.requests);
         let proposing = privacy.propose_rotation(
@@ -60,7 +61,8 @@ impl rpc::admin::KeyService for KeyServices {
         request: Request<v1::CheckPaperRequest>,
     ) -> Result<Response<v1::CheckPaperResponse>, Status> {
         let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
-        let (message, slots) = (request.get_ref(), self.slots().map_err(to_status)?);
+        let message = request.get_ref();
+        let slots = self.slots().map_err(to_status)?;
         let proposed = optional(&message.rotation_id, |id| key_id("rotation_id", id)).map_err(to_status)?;
         let person = optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
         let _turn = self.stretching_permit.acquire().await;

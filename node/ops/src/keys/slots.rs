@@ -34,7 +34,8 @@ impl RootSlots {
         keyring: Arc<Keyring>,
         entropy: SharedEntropy,
     ) -> Self {
-        let (cluster, next) = (keyring.cluster(), SlotFile::new(directory, "root-next"));
+        let cluster = keyring.cluster();
+        let next = SlotFile::new(directory, "root-next");
         let held = next.load().ok().and_then(|loaded| loaded.slot.unwrap_root_key(cluster, node, &secret).ok());
         if held.is_none() && next.exists() {
             tracing::warn!("the slot root-next does not open");

@@ -43,7 +43,8 @@ impl Locks {
     fn check_other_locks(&self, status: &RaftStatus, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
         let mut stored_operators = Vec::new();
         for member in &status.members {
-            let (unit, name) = (NodeId(member.id), &member.member.name);
+            let unit = NodeId(member.id);
+            let name = &member.member.name;
             let Some(row) = lock(self.view(), unit)? else { continue };
             let orders = self.orders_of(unit)?;
             let refusal =

@@ -49,8 +49,8 @@ impl Locks {
         has_locked: bool,
     ) -> anyhow::Result<(bool, u32)> {
         let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed: has_locked }));
-        let (answer, local_identity) =
-            (tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??, &self.0.parts.local_identity);
+        let answer = tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??;
+        let local_identity = &self.0.parts.local_identity;
         anyhow::ensure!(answer.cluster_id == local_identity.cluster.as_bytes()[..]);
         Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
     }
@@ -75,7 +75,8 @@ fn malformed_error<E>(_: E) -> Status {
 
 impl rpc::peer::KeeperService for Locks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
-        let (key, local_identity) = (peer_identity(&request)?.leaf.key.as_bytes(), &self.0.parts.local_identity);
+        let key = peer_identity(&request)?.leaf.key.as_bytes();
+        let local_identity = &self.0.parts.local_identity;
         if !self.farewell_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
             return Err(Status::permission_denied("this node holds no unlock secret for that key"));
         }
@@ -83,15 +84,15 @@ impl rpc::peer::KeeperService for Locks {
             .answer_removal_query(key, request.get_ref().has_closed)
             .await
             .map_err(|error| internal_error(error.into()))?;
-        let (removed_node_id, cluster_id) =
-            (removed.map_or(0, |node| node.0), local_identity.cluster.as_bytes().to_vec().into());
+        let removed_node_id = removed.map_or(0, |node| node.0);
+        let cluster_id = local_identity.cluster.as_bytes().to_vec().into();
         Ok(Response::new(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation }))
     }
 
     async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
         let peer = peer_identity(&request)?;
-        let (kept, address) =
-            (self.deposit_of(peer.leaf.key.as_bytes()), peer.remote_addr.ip().to_canonical().to_string());
+        let kept = self.deposit_of(peer.leaf.key.as_bytes());
+        let address = peer.remote_addr.ip().to_canonical().to_string();
         let (unit, deposit) =
             kept.ok_or_else(|| Status::permission_denied("this node holds no unlock secret for that key"))?;
         let v1::UnlockRequest { routers, attempt, is_probe } = request.into_inner();

@@ -100,7 +100,8 @@ impl Locks {
             self.0.own_lock.send_replace(OwnLockStatus::default());
             return self.record_own_lock(None).await;
         };
-        let (mut state, tls) = (self.query_key_store(&folder, None).await?, &self.0.parts.tls);
+        let mut state = self.query_key_store(&folder, None).await?;
+        let tls = &self.0.parts.tls;
         let cluster = tls.identity().cluster().to_string();
         let client =
             UnlockClient(may_block(|| locked_tls(&state.seed, &cluster, &self.0.parts.roots, tls.floor().clone()))?);
@@ -114,8 +115,8 @@ impl Locks {
         self.deposit_with_all(&client, &state, tracker).await;
         if self.is_current() {
             let chosen = if is_code_only { Vec::new() } else { self.choose_unlock_servers(&held, tracker).await? };
-            let (unlock_servers, operators) =
-                (chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect(), state.operators.clone());
+            let unlock_servers = chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect();
+            let operators = state.operators.clone();
             self.record_own_lock(Some(LockReport {
                 key: Tag(key),
                 may_hold_old_keys: state.may_hold_old_keys,
@@ -193,7 +194,8 @@ impl Locks {
         if let Some((is_unit, unlock_server)) =
             others.into_iter().find(|(is_unit, unlock_server)| is_wanted(*is_unit) && is_due(unlock_server))
         {
-            let (channel, nothing) = (unlock_server.channel(&self.0.parts.tls.client())?, BTreeMap::new());
+            let channel = unlock_server.channel(&self.0.parts.tls.client())?;
+            let nothing = BTreeMap::new();
             if let Ok(Ok(_)) =
                 timeout(CALL_TIME_MAX, self.send_orders(channel, NodeId(unlock_server.node), &nothing)).await
             {
@@ -241,7 +243,8 @@ impl Locks {
         target: (UnlockServerAddress, Deposit),
         last: Option<ConfirmedDeposit>,
     ) -> Option<ConfirmedDeposit> {
-        let ((unlock_server, deposit), last) = (&target, last.filter(|last| last.target == target));
+        let (unlock_server, deposit) = &target;
+        let last = last.filter(|last| last.target == target);
         let is_heard = self.requests().consensus().reachability().silent_for(unlock_server.node).is_none();
         if is_heard && last.as_ref().is_some_and(|last| last.deposited.elapsed() < DEPOSIT_EVERY) {
             return last;

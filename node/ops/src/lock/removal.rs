@@ -110,15 +110,19 @@ impl Locks {
     }
 
     async fn check_removal(&self) -> anyhow::Result<Option<RemovalShutdown>> {
-        let (parts, own) = (&self.0.parts, self.requests().node());
-        let (is_well, identity) = (self.is_current() && !is_removed(self.view(), own.0), parts.tls.identity());
+        let parts = &self.0.parts;
+        let own = self.requests().node();
+        let is_well = self.is_current() && !is_removed(self.view(), own.0);
+        let identity = parts.tls.identity();
         if is_well && self.0.posted_key_generation.load(Ordering::Relaxed) == parts.tls.server().generation() {
             return Ok(None);
         }
         // The farewell key derives from the node's private key, so the thief of a locked server cannot confirm anything.
-        let (this, generation) = (self.clone(), parts.tls.server().generation());
+        let this = self.clone();
+        let generation = parts.tls.server().generation();
         let tls = blocking(move || {
-            let (parts, cluster_name) = (&this.0.parts, this.0.parts.tls.identity().cluster().to_string());
+            let parts = &this.0.parts;
+            let cluster_name = this.0.parts.tls.identity().cluster().to_string();
             let seed =
                 blake3::derive_key("plantao 2027-01 farewell key", &Zeroizing::new(std::fs::read(&parts.tls_key)?));
             locked_tls(&seed, &cluster_name, &parts.roots, parts.tls.floor().clone())

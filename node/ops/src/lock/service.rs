@@ -32,7 +32,8 @@ impl rpc::public::LockService for Locks {
     ) -> Result<Response<v1::OrderLockResponse>, Status> {
         let may_order = |role| matches!(role, Role::Manager | Role::Operator);
         let actor = authorize_role(self, &caller(&request)?, may_order).await.map_err(to_status)?;
-        let (unit, blocks) = (NodeId(request.get_ref().node_id), request.get_ref().block);
+        let unit = NodeId(request.get_ref().node_id);
+        let blocks = request.get_ref().block;
         if lock_state(self, unit).map_err(to_status)? == v1::LockState::NotLocked {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
@@ -73,7 +74,8 @@ fn lock_state(locks: &Locks, unit: NodeId) -> Result<v1::LockState, Error> {
 
 fn server_lock(locks: &Locks, unit: NodeId, survey: Option<LockSummary>) -> Result<v1::ComputerLock, Error> {
     let view = locks.requests().view();
-    let (left, rotated) = (left_at(view, unit)?, exposure_ended_at(view)?);
+    let left = left_at(view, unit)?;
+    let rotated = exposure_ended_at(view)?;
     let plain = v1::ComputerLock {
         node_id: unit.0,
         name: locks.name_of(unit),

@@ -28,10 +28,12 @@ const SAVE_EVERY: Duration = Duration::from_secs(60);
 impl Locks {
     /// Runs the unlock server. Every node runs it, because any node may hold a person's order that is not in the log yet.
     pub async fn run_unlock_server(self) {
-        let (mut counted, mut saved) = (Instant::now(), None::<Instant>);
+        let mut counted = Instant::now();
+        let mut saved = None::<Instant>;
         loop {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
-            let (ran_ms, now_ms) = (i64::try_from(ran.as_millis()).unwrap_or(i64::MAX), self.now_ms());
+            let ran_ms = i64::try_from(ran.as_millis()).unwrap_or(i64::MAX);
+            let now_ms = self.now_ms();
             self.0
                 .state_file
                 .with_state(|book| book.ledgers.values_mut().for_each(|ledger| ledger.advance_silence(ran_ms, now_ms)));
@@ -82,7 +84,9 @@ impl Locks {
         ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
         deposit.routers.truncate(ROUTERS_MAX);
         deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
-        let (key, name, now_ms) = (deposit.key, self.name_of(unit), self.now_ms());
+        let key = deposit.key;
+        let name = self.name_of(unit);
+        let now_ms = self.now_ms();
         let taking = self.0.state_file.change(|book| {
             let former = book.deposits.remove(&unit).filter(|former| former.key == key);
             // Keep the former routers if the deposit only lacks some, because a missing router may just be restarting.
@@ -124,15 +128,16 @@ impl Locks {
     ) -> anyhow::Result<Result<Secret, LockReason>> {
         // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
         // a clone.
-        let (unlock_servers, leader) =
-            (self.unlock_servers_of(unit)?, self.requests().consensus().leader().map(NodeId));
+        let unlock_servers = self.unlock_servers_of(unit)?;
+        let leader = self.requests().consensus().leader().map(NodeId);
         let answers =
             self.exchange_orders(&[unit], unlock_servers.iter().copied().chain([unit]).chain(leader).collect()).await?;
         // An unlock server that has missed deposits may know an outdated router, so it leaves the decision to an up-to-date one.
         let silence = |unlock_server: &NodeId| {
             answers.get(unlock_server)?.get(&unit).filter(|one| one.last_deposit_ms.is_some()).map(|one| one.silence_ms)
         };
-        let (own, least) = (silence(&self.requests().node()), unlock_servers.iter().filter_map(silence).min());
+        let own = silence(&self.requests().node());
+        let least = unlock_servers.iter().filter_map(silence).min();
         if own.zip(least).is_some_and(|(own, least)| own - least > STALE_MS) {
             return Ok(Err(LockReason::NoAnswer));
         }
@@ -142,7 +147,8 @@ impl Locks {
             is_running: answers.contains_key(&unit),
             open_within_ms: self.0.parts.settings.open_within_ms(),
         };
-        let (name, at) = (self.name_of(unit), self.format_time(now.now_ms));
+        let name = self.name_of(unit);
+        let at = self.format_time(now.now_ms);
         let deciding = self.0.state_file.change(|book| {
             let ledger = book.ledgers.entry(unit).or_default();
             let (answer, is_new_event) = ledger.answer(deposit, call, now);

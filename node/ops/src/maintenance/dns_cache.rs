@@ -25,8 +25,8 @@ pub async fn save_continuously(file: PathBuf) {
     loop {
         let good = dns::working_addresses();
         if good != saved {
-            let (file, text) =
-                (file.clone(), String::from_iter(good.iter().map(|(name, at)| format!("{name} {at}\n"))));
+            let file = file.clone();
+            let text = String::from_iter(good.iter().map(|(name, at)| format!("{name} {at}\n")));
             // A write error can be ignored here, because other tasks report a failing disk.
             if let Ok(Ok(())) = blocking(move || write_durably(&file, text.as_bytes())).await {
                 saved = good;

@@ -22,7 +22,8 @@ pub async fn run(requests: Requests, identity: Identity) {
 }
 
 async fn log_time_if_due(requests: &Requests, identity: &Identity) -> Result<(), Error> {
-    let (consensus, view) = (requests.consensus(), &**requests.state());
+    let consensus = requests.consensus();
+    let view = &**requests.state();
     if consensus.time_ahead().is_none() || consensus.status().leader != Some(consensus.node()) {
         return Ok(());
     }

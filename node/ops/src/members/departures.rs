@@ -57,7 +57,9 @@ impl Departures {
         silence: impl Fn(u64) -> Duration,
         verified: &mut BTreeSet<(UploadId, NodeId)>,
     ) -> Result<BTreeMap<NodeId, Departure>, Error> {
-        let (view, consensus, mut counted) = (self.requests.view(), self.requests.consensus(), BTreeMap::new());
+        let view = self.requests.view();
+        let consensus = self.requests.consensus();
+        let mut counted = BTreeMap::new();
         let leaving = if consensus.is_leader() { layout::leaving_members(view)? } else { BTreeMap::new() };
         if leaving.is_empty() {
             verified.clear();

@@ -35,11 +35,13 @@ pub(super) fn wanted(
     actor_of: impl Fn(NodeId) -> ActorId,
     departure_of: impl Fn(NodeId) -> Option<Departure>,
 ) -> Result<DesiredMembership, ViewFault> {
-    let (standings, role_after_replacement) = (layout::effective_roles(view)?, layout::departure_role(view)?);
+    let standings = layout::effective_roles(view)?;
+    let role_after_replacement = layout::departure_role(view)?;
     let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
         let Some(&role) = standings.get(&id) else { continue };
-        let (decided, about) = (rows::desired_role(view, id)?, row.description);
+        let decided = rows::desired_role(view, id)?;
+        let about = row.description;
         let is_by_node = |by: ActorId| standings.keys().any(|node| actor_of(*node) == by);
         let desired = DesiredMember {
             role,
@@ -307,7 +309,8 @@ fn find_vote_to_move(
         let verdict = check_change(wanted, status, changes, ReliantFiles::default()).ok()?;
         Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
     };
-    let (crowding_now, voters) = (crowding(&[])?, || status.members.iter().filter(|member| member.voter));
+    let crowding_now = crowding(&[])?;
+    let voters = || status.members.iter().filter(|member| member.voter);
     let mut moves = Vec::new();
     for old in voters() {
         let is_silent = old.id != status.node && old.silent_for.unwrap_or(replacement_policy.leading_for) >= after;

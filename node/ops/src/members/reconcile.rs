@@ -139,7 +139,8 @@ impl Members {
         let is_counted = !removed.is_empty() && urgency != RemovalUrgency::AcceptingLoss;
         let reliance = if is_counted { self.reliance(removed).await? } else { FilesAtRisk::default() };
 
-        let ((status, plan), wanted) = (self.plan()?, self.wanted()?);
+        let (status, plan) = self.plan()?;
+        let wanted = self.wanted()?;
         let votes = |change: &MemberChange| before.get(&change.node) == Some(&DesiredRole::Voter);
         let moves_vote = changes.iter().any(|change| votes(change) != (change.to == DesiredRole::Voter));
         if moves_vote && (status.is_membership_changing || plan.next.is_some()) {
@@ -165,7 +166,8 @@ impl Members {
         unproved: BTreeSet<u64>,
         units: &BTreeSet<u64>,
     ) -> Result<(), MembershipRefusal> {
-        let (status, consensus) = (self.leader_status()?, self.requests.consensus());
+        let status = self.leader_status()?;
+        let consensus = self.requests.consensus();
         let topology = links::topology(consensus, &status, &links::known_links(consensus, &status));
         check_absence(&status, topology.with_unfit(unproved), units, node)
     }

@@ -100,7 +100,8 @@ impl DeliverySchedule {
         }
         let mut next = Vec::new();
         for notice in notices {
-            let (mail, served) = (notice.mail(current), self.served(notice, current));
+            let mail = notice.mail(current);
+            let served = self.served(notice, current);
             for to in mail.to.iter().filter(|to| !mail.server.is_empty() && !served.contains(to)) {
                 let delivery = Delivery::of(notice, to);
                 let tries = match self.attempts.get(&delivery) {
@@ -151,7 +152,8 @@ impl DeliverySchedule {
 
     /// A notice that nobody has received waits for better settings, unless it is bound to former ones.
     pub(super) fn progress(&self, notice: &Notice, current: &MailSettings, now: ClusterTime) -> DeliveryProgress {
-        let (mail, served) = (notice.mail(current), self.served(notice, current));
+        let mail = notice.mail(current);
+        let served = self.served(notice, current);
         let is_old = now.millis().saturating_sub(notice.at.millis()) > GIVE_UP_AFTER_MS;
         let may_give_up = is_old && (!served.is_empty() || notice.former_mail.is_some());
         let has_failed =

@@ -10,7 +10,8 @@ use plantao_proto::admin::v1::{self, MailSecurity};
 
 /// Returns the e-mail settings that result from applying `request` to the stored settings.
 pub(super) fn merged_settings(view: &dyn View, request: &v1::SetMailRequest) -> Result<MailSettings, Error> {
-    let (old, new) = (rows::mail(view)?, mail(request.mail.clone().unwrap_or_default()));
+    let old = rows::mail(view)?;
+    let new = mail(request.mail.clone().unwrap_or_default());
     let pick = |keep| if keep { &old } else { &new };
     let mut mail = MailSettings {
         from: pick(request.keep_from).from.clone(),

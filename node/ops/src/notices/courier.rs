@@ -31,7 +31,8 @@ impl MailSender {
             Vec::from_iter(waiting.iter().copied().filter(|notice| !is_paused || notice.former_mail.is_some()));
         for (delivery, notice) in self.attempts.due(&waiting, current, Instant::now()) {
             self.attempts.begin(delivery.clone(), Instant::now());
-            let (mail, cluster) = (notice.mail(current).clone(), notices.identity.cluster().as_str().to_owned());
+            let mail = notice.mail(current).clone();
+            let cluster = notices.identity.cluster().as_str().to_owned();
             let notice = wording::with_wording(notice.clone(), &notices.zone);
             let list = wording::attachment(&notice, &notices.requests);
             // One full mailbox, or a former server, says nothing about this node's access to the mail server.

@@ -26,7 +26,8 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 
 impl Notices {
     pub(super) async fn announce_deadlines(&self) {
-        let (mut sender, file) = (MailSender::default(), self.file.with_file_name("deadlines-sent"));
+        let mut sender = MailSender::default();
+        let file = self.file.with_file_name("deadlines-sent");
         let saved = read_bounded(&file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
         let mut sent: Vec<String> = saved.unwrap_or_default();
         let mut due = Vec::<Notice>::new();
@@ -50,7 +51,8 @@ impl Notices {
             if !done.is_empty() {
                 sent.extend(done.iter().map(|notice| notice.id.clone()));
                 sent.drain(..sent.len().saturating_sub(SENT_MAX));
-                let (file, bytes) = (file.clone(), codec::encode_row(&sent));
+                let file = file.clone();
+                let bytes = codec::encode_row(&sent);
                 // A lost file repeats a message, with the same Message-ID.
                 let _ = plantao_node_base::work::blocking(move || write_durably(&file, &bytes)).await;
             }
@@ -58,14 +60,16 @@ impl Notices {
     }
 
     fn due_notices(&self, off_ms: &Range<i64>) -> Result<Vec<Notice>, Error> {
-        let (deadlines, condition) = (&self.todo.deadlines, self.outages.condition());
+        let deadlines = &self.todo.deadlines;
+        let condition = self.outages.condition();
         // A node that has just started, or has just got its link back, does not know yet who is silent.
         if condition.lasting < self.retry_pause() {
             return Ok(Vec::new());
         }
-        let (mut all, leads) =
-            (deadlines.of_own_outbox(PtBr)?, condition.is_confirmed && self.requests.consensus().is_leader());
-        let (report, now) = (OutboxRequests::new(&self.requests).outbox_report()?, self.now());
+        let mut all = deadlines.of_own_outbox(PtBr)?;
+        let leads = condition.is_confirmed && self.requests.consensus().is_leader();
+        let report = OutboxRequests::new(&self.requests).outbox_report()?;
+        let now = self.now();
         let notice = |id, (subject, body)| Notice { id, at: now, subject, body, ..Notice::default() };
         let mut due =
             Vec::from_iter(all.first().filter(|work| report.is_extended && work.at_ms > now.millis()).map(|work| {
@@ -92,7 +96,8 @@ impl Notices {
 
     /// Returns the text about an incident's deadlines for its first e-mail.
     pub(super) fn deadlines_of(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
-        let (deadlines, is_unit) = (&self.todo.deadlines, |node| rows::home_unit(self.requests.view(), node));
+        let deadlines = &self.todo.deadlines;
+        let is_unit = |node| rows::home_unit(self.requests.view(), node);
         let all = match (topic.split('-').next(), super::nodes_of(topic).next().map(NodeId)) {
             // A node that the cluster confirms has another fault, and does not work provisionally.
             (Some("silent"), Some(node)) if self.claims.is_confirmed(node.0) => return Ok(String::new()),

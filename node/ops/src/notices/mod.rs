@@ -74,7 +74,8 @@ pub struct Notices {
 impl Notices {
     pub async fn run(self) {
         let watch = async {
-            let (mut seen, mut minority) = (BTreeMap::new(), without_majority::MinorityNotifier::load(&self.file));
+            let mut seen = BTreeMap::new();
+            let mut minority = without_majority::MinorityNotifier::load(&self.file);
             let mut delivery = DeliveryWatch::default();
             loop {
                 sleep(POLL_INTERVAL).await;
@@ -126,7 +127,9 @@ impl Notices {
         current.into_iter().for_each(|topic| _ = seen.entry(topic).or_default());
         let mut due = Vec::new();
         for (topic, downtime) in seen {
-            let (found, last, now) = (scan.troubles.get(topic), rows::incident(view, topic)?, Instant::now());
+            let found = scan.troubles.get(topic);
+            let last = rows::incident(view, topic)?;
+            let now = Instant::now();
             let quiet = if scan.muted.contains(topic) { Observation::Muted } else { Observation::Healthy };
             // After a lost majority the others get their time to come back: that silence was another incident.
             downtime
@@ -158,7 +161,8 @@ impl Notices {
 
     /// Posts the facts that other nodes need to announce this unit's deadline, and to list the tasks after its move.
     async fn post_facts(&self) -> Result<(), Error> {
-        let (requests, node) = (&self.requests, self.requests.node());
+        let requests = &self.requests;
+        let node = self.requests.node();
         if !self.outages.condition().is_confirmed {
             return Ok(());
         }
@@ -216,7 +220,8 @@ impl Notices {
 
     /// Lists the nodes whose loss cost this node its majority, and that have not come back.
     fn still_silent(&self, incident: &NoticeIncident) -> Vec<String> {
-        let (consensus, status) = (self.requests.consensus(), self.requests.consensus().status());
+        let consensus = self.requests.consensus();
+        let status = self.requests.consensus().status();
         let silent = links::known_links(consensus, &status)
             .into_iter()
             .filter(|link| links::leads_to_down_node(consensus, link));
@@ -227,8 +232,8 @@ impl Notices {
     }
 
     async fn queue_report(&self) -> Result<(), Error> {
-        let (last, month) =
-            (rows::incident(&**self.requests.state(), MONTHLY_REPORT_TOPIC)?, self.month_start(self.now()));
+        let last = rows::incident(&**self.requests.state(), MONTHLY_REPORT_TOPIC)?;
+        let month = self.month_start(self.now());
         let notice = match &last {
             Some(last) if !self.is_report_due(last) => return Ok(()),
             Some(_) => {

@@ -16,7 +16,8 @@ impl Notices {
         loop {
             sender.collect(POLL_INTERVAL, self.retry_pause()).await;
             // A failure to record must not keep later notices back.
-            let (recorded, started) = (self.record(&mut sender).await, self.start_due(&mut sender).await);
+            let recorded = self.record(&mut sender).await;
+            let started = self.start_due(&mut sender).await;
             if let Err(error) = recorded.and(started) {
                 debug!(%error, "notices are sent later");
             }
@@ -25,7 +26,8 @@ impl Notices {
 
     async fn record(&self, sender: &mut MailSender) -> Result<(), Error> {
         let view = &**self.requests.state();
-        let (outbox, current) = (rows::unsent_notices(view)?, active_mail(view)?);
+        let outbox = rows::unsent_notices(view)?;
+        let current = active_mail(view)?;
         sender.attempts.sync_with_outbox(&outbox, Instant::now());
         for notice in outbox {
             let progress = sender.attempts.progress(&notice, &current, self.now());
@@ -53,7 +55,8 @@ impl Notices {
         }
         // A deposed leader must not send what the new one sends.
         self.requests.catch_up_committed().await?;
-        let (current, own) = (active_mail(view)?, self.own_notices(sender)?);
+        let current = active_mail(view)?;
+        let own = self.own_notices(sender)?;
         sender.start(self, &own.iter().collect::<Vec<_>>(), &current);
         Ok(())
     }
@@ -61,15 +64,15 @@ impl Notices {
     /// The leader sends, or the first node that the mail server accepts if the leader is not among them. Other members get their
     /// turn only with overdue notices that nobody has received.
     fn own_notices(&self, sender: &MailSender) -> Result<Vec<Notice>, Error> {
-        let (view, status) = (&**self.requests.state(), self.requests.consensus().status());
-        let (mut outbox, current) = (rows::unsent_notices(view)?, active_mail(view)?);
+        let view = &**self.requests.state();
+        let status = self.requests.consensus().status();
+        let mut outbox = rows::unsent_notices(view)?;
+        let current = active_mail(view)?;
         let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
         let is_blocked = status.leader.is_some_and(|leader| self.claims.lacks_mail_server(&status, leader));
         let deputy = self.claims.first_sender(&status).filter(|_| is_blocked);
-        let (fallback, sends) = (
-            fallback_sender(&members, self.now()),
-            deputy.map_or(self.requests.consensus().is_leader(), |node| node == status.node),
-        );
+        let fallback = fallback_sender(&members, self.now());
+        let sends = deputy.map_or(self.requests.consensus().is_leader(), |node| node == status.node);
         outbox.retain(|notice| {
             let is_stuck = is_overdue(notice, self.now()) && sender.attempts.served(notice, &current).is_empty();
             fallback.filter(|_| is_stuck).map_or(sends, |node| node == status.node)

@@ -34,7 +34,8 @@ const FAILED_CALLS_MAX: u32 = 3;
 impl Notices {
     /// Sends a test message, or this month's report so far, past the outbox. Every recipient is tried.
     pub(crate) async fn send_test(&self, is_report: bool) -> anyhow::Result<()> {
-        let (now, status) = (self.now(), self.requests.consensus().status());
+        let now = self.now();
+        let status = self.requests.consensus().status();
         if self.outages.condition().is_confirmed {
             // The operator may have changed the settings at another node a moment ago.
             let _ = self.requests.catch_up_committed().await;
@@ -47,7 +48,8 @@ impl Notices {
         ensure!(!is_mail_held(self.requests.view())?, Phrase("service-restored-cluster-sends-no-e"));
         ensure!(!mail.server.is_empty(), Phrase("service-no-mail-server-set-plantao-notice"));
         let id = format!("test-{}.{}", status.node, now.millis());
-        let (notice, cluster) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
+        let notice = Notice { id, at: now, subject, body, ..Notice::default() };
+        let cluster = self.identity.cluster();
         let mut attempts = Vec::new();
         for to in &mail.to {
             attempts.push(smtp::send(&mail, cluster.as_str(), (&notice, None), to).boxed());
@@ -76,7 +78,8 @@ impl Notices {
 
     /// A node that is cut off does not try, because a failure of its link says nothing about the mail server.
     pub(super) async fn check_mail_server(&self) {
-        let (check, has_internet) = (self.claims.mail(), || self.outages.condition().is_confirmed);
+        let check = self.claims.mail();
+        let has_internet = || self.outages.condition().is_confirmed;
         // A read error can be ignored here, because unreadable rows stop the node.
         let settings = || active_mail(self.requests.view()).unwrap_or_default();
         loop {
@@ -130,7 +133,9 @@ impl Notices {
 
     /// Calls the external monitor regularly. The monitor raises its own alarm when the calls stop.
     pub(super) async fn call_monitor(&self) {
-        let (mut called, mut due, mut failures) = (None, Instant::now(), 0);
+        let mut called = None;
+        let mut due = Instant::now();
+        let mut failures = 0;
         loop {
             sleep(POLL_INTERVAL).await;
             let url = active_mail(self.requests.view())

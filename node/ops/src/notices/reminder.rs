@@ -17,7 +17,8 @@ const ITEMS_MAX: usize = 15;
 
 impl Notices {
     pub(super) async fn queue_reminder(&self) -> Result<(), Error> {
-        let (view, now) = (&**self.requests.state(), self.now());
+        let view = &**self.requests.state();
+        let now = self.now();
         let mut row = NoticeIncident {
             topic: TOPIC.to_owned(),
             title: String::new(),

@@ -45,8 +45,10 @@ pub(super) struct TroubleScan<'a> {
 
 impl<'a> TroubleScan<'a> {
     pub(super) fn collect(notices: &'a Notices, delivery: &mut DeliveryWatch) -> Result<Self, Error> {
-        let (requests, status) = (&notices.requests, notices.requests.consensus().status());
-        let (report, policy) = (notices.todo.collector.findings.recent()?, requests.leadership_policy()?);
+        let requests = &notices.requests;
+        let status = notices.requests.consensus().status();
+        let report = notices.todo.collector.findings.recent()?;
+        let policy = requests.leadership_policy()?;
         let watched = vec![format!("node-{}-", status.node)];
         let mut scan = Self { notices, status, troubles: BTreeMap::new(), watched, muted: BTreeSet::new() };
         if !policy.is_maintained(notices.now()) {
@@ -124,7 +126,8 @@ impl<'a> TroubleScan<'a> {
     }
 
     fn add_web_apps(&mut self) {
-        let (topics, notices) = (format!("page-{}-", self.status.node), self.notices);
+        let topics = format!("page-{}-", self.status.node);
+        let notices = self.notices;
         for (address, reach) in notices.claims.web_app_reachability() {
             let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
             match reach {

@@ -39,9 +39,11 @@ impl MinorityNotifier {
     }
 
     pub(super) async fn run_once(&mut self, notices: &Notices) -> Result<(), Error> {
-        let (before, result) = (self.unlogged.clone(), self.advance(notices).await);
+        let before = self.unlogged.clone();
+        let result = self.advance(notices).await;
         if self.unlogged != before {
-            let (file, bytes) = (notices.file.clone(), codec::encode_row(&self.unlogged));
+            let file = notices.file.clone();
+            let bytes = codec::encode_row(&self.unlogged);
             // Other tasks report a failing disk, and the incident stays in memory.
             let _ = plantao_node_base::work::blocking(move || write_durably(&file, &bytes)).await;
         }
@@ -49,7 +51,8 @@ impl MinorityNotifier {
     }
 
     async fn advance(&mut self, notices: &Notices) -> Result<(), Error> {
-        let (view, condition) = (&**notices.requests.state(), notices.outages.condition());
+        let view = &**notices.requests.state();
+        let condition = notices.outages.condition();
         let topic = format!("alone-{}", notices.requests.node());
         let logged = rows::incident(view, &topic)?;
         self.unlogged.take_if(|(incident, _)| {
@@ -108,7 +111,8 @@ impl MinorityNotifier {
 
 /// Returns the trouble to report, or `None` if another node sends the e-mail.
 fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
-    let (consensus, status) = (notices.requests.consensus(), notices.requests.consensus().status());
+    let consensus = notices.requests.consensus();
+    let status = notices.requests.consensus().status();
     let (silent, reached): (Vec<_>, Vec<_>) =
         status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
     let maintained = notices.requests.leadership_policy()?.maintained_node(notices.now()).map(|node| node.0);

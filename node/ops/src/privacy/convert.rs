@@ -216,7 +216,8 @@ fn wire_retention(view: &dyn View, found: &Retention) -> Checked<v1::Retention> 
 }
 
 fn hold(LegalHold { patient, row, reason }: LegalHold) -> v1::Hold {
-    let (set_by, lifted_by) = (person(Some(row.by)), person(row.lifted_by));
+    let set_by = person(Some(row.by));
+    let lifted_by = person(row.lifted_by);
     v1::Hold { patient_id: wire(patient.as_bytes()), set_ms: row.at.millis(), set_by, reason, lifted_by }
 }
 

@@ -24,8 +24,10 @@ pub(super) fn cancel_draft(request: &v1::CancelRotationRequest) -> Checked<Draft
 }
 
 pub(super) fn keys(requests: &Requests) -> Checked<v1::Keys> {
-    let (view, consensus) = (&**requests.state(), requests.consensus());
-    let (latest, wanted) = (rows::rotation(view)?, WantedRoots::read(view)?);
+    let view = &**requests.state();
+    let consensus = requests.consensus();
+    let latest = rows::rotation(view)?;
+    let wanted = WantedRoots::read(view)?;
     let newest =
         latest.as_ref().filter(|row| row.stage == RotationStage::Proposed).map(|row| row.root).or(wanted.current);
     let mut units = Vec::new();

@@ -94,7 +94,8 @@ impl Processes {
         self.web_apps.note_start_check(&web_app, would_not_start);
         let obstacle_text = (!obstacle_id.is_empty())
             .then(|| plantao_proto::public::v1::Text { id: format!("{obstacle_id:.100}"), ..Default::default() });
-        let (expected, mut reports) = (self.web_apps.states(), self.reports());
+        let expected = self.web_apps.states();
+        let mut reports = self.reports();
         let before = reports.remove(&web_app).filter(|before| before.process.run == run);
         let restart =
             before.as_ref().and_then(|before| before.ordered_at).is_some_and(|at| at.elapsed() < REPORTS_WITHIN);

@@ -200,7 +200,8 @@ pub(crate) struct Finding {
 
 impl Finding {
     fn new(kind: &'static FindingKind, values: &[&dyn Display]) -> Self {
-        let (values, severity) = (values.iter().map(Text::of).collect(), kind.severity);
+        let values = values.iter().map(Text::of).collect();
+        let severity = kind.severity;
         Self { kind, values, severity, node: 0, subject: String::new(), lasting: Duration::ZERO, is_hidden: false }
     }
 

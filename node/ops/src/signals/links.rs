@@ -64,10 +64,12 @@ fn voters(status: &RaftStatus) -> BTreeSet<u64> {
 
 /// Returns the cause that a cut-off unit shows its staff. A silent peer alone does not show whose internet link has failed.
 pub(crate) fn cause_of_outage(consensus: &Consensus, has_internet: Option<bool>) -> String {
-    let (status, reachability) = (consensus.status(), consensus.reachability());
+    let status = consensus.status();
+    let reachability = consensus.reachability();
     let mut silent = Vec::from_iter(status.members.iter().filter(|one| reachability.silent_for(one.id).is_some()));
     silent.sort_by_key(|one| one.member.keyed);
-    let (is_alone, relay) = (silent.len() + 1 == status.members.len(), reachability.lost_relay());
+    let is_alone = silent.len() + 1 == status.members.len();
+    let relay = reachability.lost_relay();
     silent.retain(|one| relay.is_none_or(|relay| relay == one.id) && !consensus.are_writes_stalled());
     let silent = Vec::from_iter(silent.iter().map(|one| (one.member.name.as_str(), one.member.keyed)));
     plantao_messages::deadlines::cut_off_cause(&silent, if is_alone { has_internet } else { Some(true) })

@@ -159,7 +159,8 @@ impl MailCheck {
     }
 
     pub(crate) async fn save(&self) {
-        let (record, file) = (self.state().record, self.file.clone());
+        let record = self.state().record;
+        let file = self.file.clone();
         if std::mem::replace(&mut self.state().saved, record) != record {
             // Other tasks report a failing disk, and a lost file costs one more check.
             let _ = plantao_node_base::work::blocking(move || write_durably(&file, &codec::encode_row(&record))).await;
@@ -190,7 +191,8 @@ impl MailCheck {
     fn state_for(&self, mail: &MailSettings) -> MutexGuard<'_, MailCheckState> {
         let plain =
             MailSettings { password: Password::default(), monitor: None, contact: String::new(), ..mail.clone() };
-        let (settings, mut state) = (crc32fast::hash(&codec::encode_row(&plain)), self.state());
+        let settings = crc32fast::hash(&codec::encode_row(&plain));
+        let mut state = self.state();
         let former = state.password.replace(mail.password.clone());
         if state.record.settings != settings || former.is_some_and(|former| former != mail.password) {
             state.record =

@@ -110,9 +110,11 @@ impl Outages {
     }
 
     async fn measure(&self, measured: mpsc::Sender<Outage>) {
-        let (consensus, mut files) = (self.requests.consensus(), BackgroundWriter::default());
+        let consensus = self.requests.consensus();
+        let mut files = BackgroundWriter::default();
         loop {
-            let (mut saved, mut has_waited) = (Instant::now(), self.state().working_since.is_none());
+            let mut saved = Instant::now();
+            let mut has_waited = self.state().working_since.is_none();
             while !self.is_available().await {
                 sleep(POLL_INTERVAL).await;
                 let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
@@ -125,7 +127,8 @@ impl Outages {
                     (saved, has_waited) = (Instant::now(), true);
                 }
             }
-            let (confirmed, now) = (Instant::now(), consensus.cluster_time());
+            let confirmed = Instant::now();
+            let now = consensus.cluster_time();
             if let Some(outage) = self.end_wait(now) {
                 let _ = measured.try_send(outage);
             }
@@ -154,14 +157,16 @@ impl Outages {
 
     fn end_wait(&self, end: ClusterTime) -> Option<Outage> {
         let mut state = self.state();
-        let (waited, was_stopped) = (state.waiting_since.take()?.elapsed(), state.working_since.is_none());
+        let waited = state.waiting_since.take()?.elapsed();
+        let was_stopped = state.working_since.is_none();
         let before = state.confirmed_at.replace(end);
         if waited <= self.pause_max() && !was_stopped {
             return None;
         }
         state.working_since = Some(Instant::now());
         let start = if was_stopped { before? } else { time_before(end, waited) };
-        let (node, status) = (self.requests.node(), self.requests.consensus().status());
+        let node = self.requests.node();
+        let status = self.requests.consensus().status();
         let voters = status.members.iter().filter(|member| member.voter).count();
         let majority =
             u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.0).is_some_and(|own| own.voter));

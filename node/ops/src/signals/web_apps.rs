@@ -249,7 +249,8 @@ impl WebApp {
             None => return Reachability::Awaited,
             Some(report) => report,
         };
-        let (address, age) = (&report.page_address, Duration::from_millis(report.age_ms) + self.unreported);
+        let address = &report.page_address;
+        let age = Duration::from_millis(report.age_ms) + self.unreported;
         let local = Some(report.local_address.as_str()).filter(|local| is_address(local)).unwrap_or("?");
         match report.finding() {
             Finding::LeadsHere if age.as_millis() <= Claim::Reached.fresh_ms().into() => Reachability::Confirmed(age),

@@ -39,7 +39,8 @@ pub(crate) fn log_panics() {
         if LAST.try_with(|last| last.set(Some(panic.clone()))).is_err() {
             let thread = std::thread::current();
             metrics::count_task_failure("other");
-            let (thread, Panic { location, reason }) = (thread.name().unwrap_or_default(), panic);
+            let thread = thread.name().unwrap_or_default();
+            let Panic { location, reason } = panic;
             error!(
                 thread,
                 place = location,

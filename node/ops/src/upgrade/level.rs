@@ -190,7 +190,9 @@ impl Upgrades {
     /// Runs for as long as the node does. The leader raises a level that is not served as soon as every member answers
     /// and runs this version. Until then the data stays as the former version left it, so the operator can go back.
     pub async fn raise_until_served(self, node: Actor) {
-        let (consensus, started_at, mut logged) = (self.requests.consensus(), Instant::now(), None);
+        let consensus = self.requests.consensus();
+        let started_at = Instant::now();
+        let mut logged = None;
         while !consensus.levels().is_served() {
             if let (Some(finding), Ok(status)) = (unserved_level_finding(consensus), self.survey_nodes().await) {
                 let is_ready =
@@ -221,7 +223,8 @@ fn as_operator(node: Actor) -> Actor {
 
 /// Returns the command with which `node`, the only member of a restored cluster, raises `level` to a served level, if needed.
 pub fn raise_command_for_restore(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
-    let (to, programs) = (LEVEL_SERVED, vec![NodeCapability { node, newest: LEVEL_SERVED }]);
+    let to = LEVEL_SERVED;
+    let programs = vec![NodeCapability { node, newest: LEVEL_SERVED }];
     (level < to).then(|| {
         (as_operator(actor), Command::RaiseLevel(RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
     })

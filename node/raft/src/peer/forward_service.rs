@@ -146,7 +146,8 @@ impl ForwardService for PeerForwardService {
     }
 
     async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
-        let (caller, connection) = (CallerNode::from_request(&request)?, CallerNode::connection(&request)?);
+        let caller = CallerNode::from_request(&request)?;
+        let connection = CallerNode::connection(&request)?;
         self.serve_hello(caller, &connection, request.into_inner()).await.map(Response::new)
     }
 

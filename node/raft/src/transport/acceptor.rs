@@ -178,7 +178,8 @@ impl Acceptor {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
         let local_addr = listener.local_addr().map_err(failed)?;
-        let (meter, (connection_sender, injected)) = (AcceptorMeter(Arc::default()), ConnectionSender::new());
+        let meter = AcceptorMeter(Arc::default());
+        let (connection_sender, injected) = ConnectionSender::new();
         Ok(Self { listener, local_addr, options, tls, meter, connection_sender, injected, tunnels: None })
     }
 

@@ -79,7 +79,8 @@ impl Admissions {
 
     /// Lets the holder of this key through the handshake, as a joining node that has no id yet.
     pub fn invite(&self, key: Fingerprint, until: Instant) {
-        let (mut state, now) = (self.state(), Instant::now());
+        let mut state = self.state();
+        let now = Instant::now();
         state.invitations.retain(|(other, until)| *other != key && *until > now);
         state.invitations.push((key, until));
     }

@@ -162,8 +162,8 @@ impl Command {
                 items.iter().flat_map(|item| partly(ImportSubject::Booking(item.appointment))).collect(),
             ),
             Self::BlockTime(blocking) => {
-                let (subject, detail) =
-                    (ImportSubject::Block(blocking.block.id), Some(MarkDetail::Block(blocking.clone())));
+                let subject = ImportSubject::Block(blocking.block.id);
+                let detail = Some(MarkDetail::Block(blocking.clone()));
                 (
                     CommandDescription::STANDALONE.imported(if blocking.remove {
                         &[Write, Retract, Undo]

@@ -68,13 +68,16 @@ impl Extractor<'_> {
         let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();
         let consent = row.consent.map(|consent| consent.to_string()).unwrap_or_default();
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
-        let (id, bytes) = (super::uuid(id), row.bytes.to_string());
-        let (sha256, date) = (HEXLOWER.encode(&about.sha256), convert::time(row.taken_at));
+        let id = super::uuid(id);
+        let bytes = row.bytes.to_string();
+        let sha256 = HEXLOWER.encode(&about.sha256);
+        let date = convert::time(row.taken_at);
         let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
         match (&row.withdrawal, row.category()) {
             (Some(withdrawal), _) => {
                 let reason = self.plain.withdrawal_reason(file, row)?;
-                let (at, reason) = (convert::time(withdrawal.at), String::from_utf8_lossy(&reason));
+                let at = convert::time(withdrawal.at);
+                let reason = String::from_utf8_lossy(&reason);
                 let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
                 self.out.file_row(WITHDRAWN_TABLE, &cells)?;
             }

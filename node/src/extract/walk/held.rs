@@ -47,11 +47,12 @@ impl Extractor<'_> {
                 path: &str = &path,
                 authored_at: String = convert::time(record.authored_at),
             });
-            let (kind, authored_ms) = (record.kind.clone(), record.authored_at.millis());
+            let kind = record.kind.clone();
+            let authored_ms = record.authored_at.millis();
             carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }
-        let (unit, reason) =
-            (self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id, reason(row.reason).to_owned());
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
+        let reason = reason(row.reason).to_owned();
         self.write_import_state(&CarriedLine::Held {
             id: item.to_string(),
             patient: patient.to_string(),

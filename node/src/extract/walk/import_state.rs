@@ -42,7 +42,8 @@ impl Numbering {
 
     fn labels(&self) -> impl Iterator<Item = String> {
         let of_form = |((start, width), highest): (&(String, usize), &u64)| {
-            let (start, width) = (start.clone(), *width);
+            let start = start.clone();
+            let width = *width;
             (0..=highest + NUMBERS_BEYOND).map(move |number| format!("{start}{number:0width$}"))
         };
         self.0.iter().flat_map(of_form).take(NUMBERS_MAX as usize)
@@ -90,7 +91,9 @@ impl Extractor<'_> {
         imported_digests: &[[u8; 32]],
     ) -> Result<()> {
         let imported_digests = hexadecimal(&self.imported_digests(subject, &now.mark, imported_digests)?);
-        let (kind, id, changed_by_staff) = (kind(subject).to_owned(), uuid(subject.id()), now.is_changed_by_staff());
+        let kind = kind(subject).to_owned();
+        let id = uuid(subject.id());
+        let changed_by_staff = now.is_changed_by_staff();
         self.write_import_state(&CarriedLine::Origin {
             kind,
             id,
@@ -213,7 +216,8 @@ impl Extractor<'_> {
 
     /// Writes the agenda blocks of `resource` that had not ended at the time of the cluster's last change.
     pub(super) fn blocks(&mut self, resource: Resource, id: [u8; 16], unit: UnitId) -> Result<()> {
-        let (view, is_room) = (self.plain.view(), matches!(resource, Resource::Room(_)));
+        let view = self.plain.view();
+        let is_room = matches!(resource, Resource::Room(_));
         let ahead = Interval { start: rows::audit_head(view)?.last_time.unwrap_or_default(), end: ClusterTime::MAX };
         for block in agenda::blocks(view, resource, ahead)? {
             let reason = self.plain.directory(unit, block.id.as_bytes(), &block.reason)?.name;

@@ -174,7 +174,8 @@ impl<'a> Extractor<'a> {
         is_due: impl Fn(&T) -> bool,
         write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
     ) -> Result<u64> {
-        let (mut count, progress) = (0, ProgressPrinter::new());
+        let mut count = 0;
+        let progress = ProgressPrinter::new();
         for item in scan_rows(self.plain.view(), kind) {
             let (id, row): (_, T) = item?;
             let written = match row.patient(id) {
@@ -229,10 +230,8 @@ impl<'a> Extractor<'a> {
     }
 
     fn room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
-        let (content, unit) = (
-            self.plain.directory(row.unit, &id, &row.content)?,
-            self.directory_entry(prefix::UNIT, row.unit.as_bytes())?,
-        );
+        let content = self.plain.directory(row.unit, &id, &row.content)?;
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
         let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
         let location = plantao_fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
         self.out.line(
@@ -250,7 +249,8 @@ impl<'a> Extractor<'a> {
     }
 
     fn patient(&mut self, id: [u8; 16], row: &PatientRow) -> Result<()> {
-        let (patient, unit) = (PatientId::from_bytes(id), self.directory_entry(prefix::UNIT, row.unit.as_bytes())?);
+        let patient = PatientId::from_bytes(id);
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
         let document = DocumentVersion { folder: "patients", id, patient, kind: "Patient", version: row.version };
         let (person, _) = self.person(patient, row.version)?;
         let group = rows::merged_registrations(self.plain.view(), patient)?;
@@ -288,8 +288,10 @@ impl<'a> Extractor<'a> {
     }
 
     fn booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
-        let (view, patient, slot, appointment) =
-            (self.plain.view(), row.patient, row.slot, AppointmentId::from_bytes(id));
+        let view = self.plain.view();
+        let patient = row.patient;
+        let slot = row.slot;
+        let appointment = AppointmentId::from_bytes(id);
         let (person, _) =
             self.person(patient, rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version)?;
         let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
@@ -314,14 +316,13 @@ impl<'a> Extractor<'a> {
             };
             anyhow::Ok(plantao_fhir::appointment(&uuid(id), &booking))
         };
-        let (document, now) = (
-            DocumentVersion { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
-            plantao_fhir::with_confirmation(
-                resource(self, &rows::AppointmentVersionRow::from_booking(row))?,
-                row.confirmed_at.is_some(),
-            )
-            .to_string(),
-        );
+        let document =
+            DocumentVersion { folder: "appointments", id, patient, kind: "Appointment", version: row.version };
+        let now = plantao_fhir::with_confirmation(
+            resource(self, &rows::AppointmentVersionRow::from_booking(row))?,
+            row.confirmed_at.is_some(),
+        )
+        .to_string();
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
         // A superseded booking is left out: it has another id in its source, and the importing cluster must find that one.
         if !rows::import_mark(view, ImportSubject::Booking(appointment))?
@@ -397,7 +398,8 @@ impl<'a> Extractor<'a> {
         let document =
             DocumentVersion { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
         let (bytes, _) = open(&self.plain, row.version)?;
-        let (by, unit) = (open(&self.plain, 1)?.1.by, self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id);
+        let by = open(&self.plain, 1)?.1.by;
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
         let file = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
         let mut line = object! {

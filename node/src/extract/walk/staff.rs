@@ -58,7 +58,9 @@ impl Extractor<'_> {
 
     /// Writes the audit trail, and returns the number of entries.
     pub(super) fn audit_trail(&mut self) -> Result<u64> {
-        let (progress, mut next, mut count) = (ProgressPrinter::new(), 1, 0);
+        let progress = ProgressPrinter::new();
+        let mut next = 1;
+        let mut count = 0;
         while let page @ [.., (_, last)] = &rows::audit_from_sequence(self.plain.view(), next, PAGE_ROWS_MAX)?[..] {
             for (_, entry) in page {
                 let (wire, id) = (audit_entry(entry), |wire: &[u8]| Id::from_wire(wire).ok().map(|id| id.to_string()));

@@ -26,8 +26,9 @@ impl Extractor<'_> {
         let Some(mark) = self.withdrawn_by_staff(subject)? else { return Ok(()) };
         self.write_removed(subject, &mark, imported_digests)?;
         let Some(essence) = self.imported_digests(subject, &mark, imported_digests)?.pop() else { return Ok(()) };
-        let (kind, id, source) =
-            (kind(subject).to_owned(), uuid(subject.id()), mark.source(self.plain.view())?.unwrap_or_default());
+        let kind = kind(subject).to_owned();
+        let id = uuid(subject.id());
+        let source = mark.source(self.plain.view())?.unwrap_or_default();
         let imported_digests = hexadecimal(&[essence_in_chart(patient, &essence)]);
         self.write_import_state(&CarriedLine::Gone {
             kind,
@@ -109,8 +110,9 @@ impl Extractor<'_> {
             }
             _ => false,
         };
-        let (kind, id, imported_digests) =
-            (kind(subject).to_owned(), uuid(subject.id()), hexadecimal(&imported_digests));
+        let kind = kind(subject).to_owned();
+        let id = uuid(subject.id());
+        let imported_digests = hexadecimal(&imported_digests);
         let source = mark.source(self.plain.view())?.unwrap_or_default();
         self.write_import_state(&CarriedLine::Gone {
             kind,

@@ -28,7 +28,8 @@ pub fn disk_id_of(path: &Path) -> io::Result<DiskId> {
 
 fn disk_id_with_roots(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
     let device = fs::metadata(path)?.dev();
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let major = rustix::fs::major(device);
+    let minor = rustix::fs::minor(device);
     let mut names = BTreeSet::new();
     let block = sys.join(format!("dev/block/{major}:{minor}"));
     let known = fs::canonicalize(&block).is_ok_and(|device| collect_serials(&device, &mut names, &mut 0));

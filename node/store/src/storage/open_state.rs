@@ -307,7 +307,8 @@ impl UnverifiedState {
     /// # Errors
     /// The rows differ from those that were written, or a file operation fails.
     pub fn verify(self, snapshots: &SnapshotStore) -> Result<(), VerifyError> {
-        let (verification, meta) = (self.store.verification(), self.store.meta());
+        let verification = self.store.verification();
+        let meta = self.store.meta();
         let verified = self
             .read_rows(&verification, &meta)
             .map_err(VerifyError::Untrusted)

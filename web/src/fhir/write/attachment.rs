@@ -41,7 +41,8 @@ pub(super) struct ConsentForm {
 impl ConsentForm {
     /// Replaces the attachment's data with the URL of a new file. A retried PUT of `consent` gets the same URL.
     pub(super) fn take(members: &mut Members, consent: Option<Id>) -> Result<Option<Self>, Issue> {
-        let (mut attachment, mut about) = (members.get("sourceAttachment"), Members::default());
+        let mut attachment = members.get("sourceAttachment");
+        let mut about = Members::default();
         let Some(data) = take_data(&mut attachment) else { return Ok(None) };
         about.set("type", &json!({ "text": KIND_CONSENT_FORM }));
         let (file, bytes) = tokio::task::block_in_place(|| describe(&about, &attachment, data))?;
@@ -114,8 +115,9 @@ pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Ima
     }
     let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| Issue::unavailable())?;
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
-    let (media_type, source, options) =
-        (file.media_type(), Arc::new(bytes), PutOptions { document: file.document.clone(), ..upload::options() });
+    let media_type = file.media_type();
+    let source = Arc::new(bytes);
+    let options = PutOptions { document: file.document.clone(), ..upload::options() };
     if media_type == v1::MediaType::Document {
         let document = NewDocument {
             id,
@@ -129,7 +131,8 @@ pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Ima
         };
         program.client.put_document(&document, source, &options, |_| {}).await?;
     } else {
-        let (upload_id, consent_id) = (images::upload_id(id), consent_for_images(program, patient).await?);
+        let upload_id = images::upload_id(id);
+        let consent_id = consent_for_images(program, patient).await?;
         let (image_id, patient_id, visit_id) = (id, patient, None);
         let image = NewImage {
             upload_id,
@@ -152,8 +155,8 @@ pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Ima
 /// Returns the patient's newest valid consent for images. The node checks the consent again.
 async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue> {
     let consents = v1::ChartSelection { patient_id: patient.to_wire(), r#type: "Consent".into(), ..Default::default() };
-    let (consents, now) =
-        (program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?, time::now_ms());
+    let consents = program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?;
+    let now = time::now_ms();
     let valid = consents.into_iter().rev().find_map(|found| {
         let Some(Content::Consent(consent)) = found.content else { return None };
         let is_valid = !consent.revoked

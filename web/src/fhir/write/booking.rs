@@ -31,8 +31,8 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Booking) -> Res
             "use booked, arrived, fulfilled, cancelled or noshow",
         ));
     }
-    let (patient, slot) =
-        (patient_id(submitted.patient.as_ref().ok_or_else(other_participants)?)?, slot(planning, &submitted).await?);
+    let patient = patient_id(submitted.patient.as_ref().ok_or_else(other_participants)?)?;
+    let slot = slot(planning, &submitted).await?;
     let mut steps = match planning.current {
         Some(Content::Appointment(stored)) => BookingPlan { booking: stored.clone(), writes: Vec::new() },
         _ => BookingPlan::book(v1::Appointment {
@@ -47,8 +47,9 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Booking) -> Res
         }),
     };
     check_same_patient(&steps.booking.patient_id, patient)?;
-    let (state, is_confirmed, was_confirmed) =
-        (booking_state(submitted.status), submitted.status == BookingStatus::Confirmed, steps.booking.confirmed);
+    let state = booking_state(submitted.status);
+    let is_confirmed = submitted.status == BookingStatus::Confirmed;
+    let was_confirmed = steps.booking.confirmed;
     // A program that changes the end may send the former length back.
     let minutes = |slot: &v1::Slot| (slot.end_ms - slot.start_ms) / 60_000;
     let lengths = [Some(&slot), steps.booking.slot.as_ref()].map(|slot| slot.map(minutes));
@@ -166,7 +167,8 @@ impl BookingPlan {
     fn set_state(&mut self, state: AppointmentState, reason: &str) {
         if self.booking.state() != state {
             self.booking.set_state(state);
-            let ((appointment_id, seen_version), reason) = (self.next(), values::single_line(reason, REASON_CHARS_MAX));
+            let (appointment_id, seen_version) = self.next();
+            let reason = values::single_line(reason, REASON_CHARS_MAX);
             let request = v1::ChangeAppointmentStateRequest {
                 header: None,
                 appointment_id,

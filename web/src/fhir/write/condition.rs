@@ -126,7 +126,8 @@ fn own_identifier(sent: &SubmittedResource, person: &v1::Demographics, asked: &v
     if !asked.cpf.is_empty() && asked.cpf == person.cpf {
         return Some(json!(["cpf", person.cpf]));
     }
-    let (token, identifiers) = (asked.identifier.as_ref()?, sent.members.get("identifier"));
+    let token = asked.identifier.as_ref()?;
+    let identifiers = sent.members.get("identifier");
     let has_system = |entry: &Value| {
         token.system.as_deref().is_none_or(|system| system == entry["system"].as_str().unwrap_or_default())
     };

@@ -54,7 +54,9 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Consent) -> Res
         valid_until_ms,
         document: planning.document.clone(),
     };
-    let (id, patient_id, purposes) = (planning.id.to_wire(), patient.to_wire(), grant.purposes.clone());
+    let id = planning.id.to_wire();
+    let patient_id = patient.to_wire();
+    let purposes = grant.purposes.clone();
     let after = Content::Consent(v1::Consent {
         id,
         patient_id,
@@ -93,7 +95,8 @@ async fn check_source(planning: &PlanInputs<'_>, patient: Id) -> Result<(), Issu
 }
 
 fn revocation(stored: &v1::Consent) -> WritePlan {
-    let (consent_id, seen_version) = (stored.id.clone(), stored.version);
+    let consent_id = stored.id.clone();
+    let seen_version = stored.version;
     let revoke = v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason: REASON.into() };
     let after = Content::Consent(v1::Consent { revoked: true, revoked_ms: time::now_ms(), ..stored.clone() });
     WritePlan { writes: Vec::from_iter((!stored.revoked).then_some(Write::RevokeConsent(revoke))), after }

@@ -27,7 +27,8 @@ pub(super) async fn write(program: &Program, mut sent: SubmittedResource) -> Res
     let Item::Record(submitted) = submitted::item(sent.members.json().as_bytes())? else {
         return Err(Issue::not_found());
     };
-    let (patient, target) = (patient_id(&submitted.patient)?, WriteTarget::of(program, &sent).await?);
+    let patient = patient_id(&submitted.patient)?;
+    let target = WriteTarget::of(program, &sent).await?;
     sent.check_version(target.current())?;
     let is_withdrawn = submitted.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
     if let Some(current) = target.current().filter(|_| is_withdrawn) {

@@ -19,7 +19,8 @@ use serde_json::Value;
 
 pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Result<WritePlan, Issue> {
     let no_unit = || Issue::new(422, "the patient has no unit", "let managingOrganization refer to Organization/ID");
-    let (sent, patient_id) = (&planning.sent.members, planning.id.to_wire());
+    let sent = &planning.sent.members;
+    let patient_id = planning.id.to_wire();
     check_values(sent, &submitted)?;
     check_against(sent, &planning.current.map(|current| served::members("Patient", current)).unwrap_or_default())?;
     let unit = match submitted.unit.take() {
@@ -29,7 +30,8 @@ pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Resul
     };
     let mut person = demographics(submitted, planning.document.clone());
     let Some(Content::Patient(stored)) = planning.current else {
-        let (unit_id, demographics) = (unit.or(planning.program.unit()).ok_or_else(no_unit)?, Some(person));
+        let unit_id = unit.or(planning.program.unit()).ok_or_else(no_unit)?;
+        let demographics = Some(person);
         let after = v1::Patient {
             id: patient_id.clone(),
             unit_id: unit_id.clone(),

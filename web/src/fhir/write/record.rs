@@ -11,7 +11,8 @@ use plantao_proto::public::v1::selected::Content;
 
 pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, Issue> {
     let Some(Content::Record(stored)) = planning.current else { return add(planning, submitted).await };
-    let (head, document) = (stored.head.clone().unwrap_or_default(), planning.document.clone());
+    let head = stored.head.clone().unwrap_or_default();
+    let document = planning.document.clone();
     check_same_patient(&head.patient_id, patient_id(&submitted.patient)?)?;
     let after = Content::Record(v1::ChartRecord { document: document.clone(), ..stored.clone() });
     if submitted.is_entered_in_error {
@@ -34,7 +35,8 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Record) -> Resu
 }
 
 pub(super) fn withdrawal(head: &v1::RecordHead) -> Write {
-    let (record_id, seen_version) = (head.id.clone(), head.version);
+    let record_id = head.id.clone();
+    let seen_version = head.version;
     Write::WithdrawRecord(v1::WithdrawRecordRequest {
         record_id,
         seen_version,

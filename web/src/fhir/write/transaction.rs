@@ -36,8 +36,9 @@ async fn attempt(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<
     })?;
     let mut replies = Vec::new();
     for (index, WritePlan { writes, after }) in changes {
-        let ((_, sent), target, own) =
-            (&entries[index], &targets[index], Vec::from_iter(written.drain(..writes.len())));
+        let (_, sent) = &entries[index];
+        let target = &targets[index];
+        let own = Vec::from_iter(written.drain(..writes.len()));
         let mut reply = target.reply(program, sent, after, &own);
         if target.has_lost_race(&own) {
             if own[0].kept_content == KeptContent::Different {

@@ -77,7 +77,8 @@ pub(crate) async fn sign_out(http: BrowserRequest) -> PageResult {
 
 async fn unlock_session(http: &BrowserRequest) -> PageResult {
     http.count_attempt()?;
-    let (fields, login) = (&http.fields, http.fields.get("usuario").to_lowercase());
+    let fields = &http.fields;
+    let login = http.fields.get("usuario").to_lowercase();
     let (own, others): (Vec<_>, Vec<_>) =
         unlockable_sessions(http).await.into_iter().partition(|(_, person)| person.login == login);
     // The unlock form has no field for the code. Refuse early, so that a correct password does not count as a failed attempt.
@@ -105,10 +106,12 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
         unlock: unlock.into(),
         ..Default::default()
     };
-    let (token, ticket) = (http.cluster_view.client().sign_in(request).await?, secret()?);
+    let token = http.cluster_view.client().sign_in(request).await?;
+    let ticket = secret()?;
     if let Some((replaced, _)) = own.first().filter(|(old, _)| *old != token) {
         // Sign out in the background: the browser forgets the old token, which is useless without the password anyway.
-        let (client, token) = (http.cluster_view.client().for_new_task(), (*replaced).to_owned());
+        let client = http.cluster_view.client().for_new_task();
+        let token = (*replaced).to_owned();
         tokio::spawn(async move { client.sign_out(v1::SignOutRequest { header: None, token }).await });
     }
     http.wait_for_own_writes(&token).await;

@@ -113,7 +113,8 @@ pub(super) async fn histories_of(
     changes: &[v1::Change],
 ) -> Result<BTreeMap<Bytes, BookingHistory>, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
-    let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());
+    let ids = Vec::from_iter(of_bookings.map(|one| one.object_id.clone()));
+    let mut found = BTreeMap::new();
     for some in ids.chunks(READS_AT_ONCE) {
         let answers = join_all(some.iter().map(|id| BookingHistory::read(req, id.clone(), LOCAL))).await;
         for (id, answer) in some.iter().zip(answers) {

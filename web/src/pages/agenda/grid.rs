@@ -21,7 +21,9 @@ pub(super) struct CardPosition {
 
 /// `cards` are in the order of their start.
 pub(super) fn lay_out(cards: impl Iterator<Item = Range<i64>>) -> Vec<CardPosition> {
-    let (mut positions, mut lane_ends, mut group_start) = (Vec::<CardPosition>::new(), Vec::<i64>::new(), 0);
+    let mut positions = Vec::<CardPosition>::new();
+    let mut lane_ends = Vec::<i64>::new();
+    let mut group_start = 0;
     for Range { start, end } in cards {
         if lane_ends.iter().all(|busy| *busy <= start) {
             lane_ends.clear();
@@ -47,7 +49,8 @@ pub(super) fn hours_left(zone: &Zone, day: Date) -> Range<i64> {
 /// Returns the parts of `open` that overlap nothing in `busy` and are long enough for a card.
 pub(crate) fn gaps(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64>> {
     busy.sort_by_key(|minutes| minutes.start);
-    let (mut gaps, mut free_from) = (Vec::new(), open.start);
+    let mut gaps = Vec::new();
+    let mut free_from = open.start;
     for minutes in busy {
         gaps.push(free_from..minutes.start.min(open.end));
         free_from = free_from.max(minutes.end);

@@ -59,7 +59,8 @@ pub(super) async fn describe_holder(req: &StaffRequest, appointment_id: Bytes, b
     let described = async {
         let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
         let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
-        let (slot, mut directory) = (booking.slot.unwrap_or_default(), Directory::of(req).await?);
+        let slot = booking.slot.unwrap_or_default();
+        let mut directory = Directory::of(req).await?;
         directory.add_guests(req, &[&slot]).await?;
         let patient = patients::get(req, booking.patient_id).await?;
         Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::place(req, &directory, &slot)))

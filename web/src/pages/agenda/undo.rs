@@ -103,7 +103,8 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     }
     if step.to == UndoStep::BEFORE_CREATION {
         let state = v1::AppointmentState::Cancelled.into();
-        let (appointment_id, reason) = (step.booking.clone(), REASON.to_owned());
+        let appointment_id = step.booking.clone();
+        let reason = REASON.to_owned();
         let request = v1::ChangeAppointmentStateRequest {
             header: None,
             appointment_id,
@@ -120,7 +121,8 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
     }
     let then = found.earlier.into_iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?;
-    let (at_ms, slot) = (then.at_ms, then.slot.clone().unwrap_or_default());
+    let at_ms = then.at_ms;
+    let slot = then.slot.clone().unwrap_or_default();
     let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
     let plan = req.client.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
     check_nothing_stays(req, &plan, &slot).await?;

@@ -98,7 +98,8 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let plan_digest = digest.ok_or_else(|| Problem::field("plano"))?.into();
     let reason = Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::field("motivo"))?;
     let before_ms = fetch_plan(req, day, at_ms).await?.summary.as_of.unwrap_or_default().time_ms;
-    let (scope, restore_id) = (Some(scope(req, day)?), fields.id("novo")?);
+    let scope = Some(scope(req, day)?);
+    let restore_id = fields.id("novo")?;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: reason.to_owned(), restore_id, plan_digest };
     let (count, left) = undo::apply(req, request).await?;
 
@@ -143,7 +144,8 @@ async fn read_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Pro
 
 /// Returns the recent changes, newest first. Few people know the minute of a mistake, but they recognise it in this list.
 async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Problem> {
-    let (unit_id, since_ms) = (req.unit.id.clone(), time::now_ms() - LATEST_MS);
+    let unit_id = req.unit.id.clone();
+    let since_ms = time::now_ms() - LATEST_MS;
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
     let changes = req.client.list_unit_changes(request).await?.changes;
     let during = req.zone.days(day, 1)?;

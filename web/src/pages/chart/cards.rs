@@ -42,7 +42,8 @@ struct NewestFiles {
 
 impl<'a> ChartCards<'a> {
     pub(crate) async fn of(req: &'a StaffRequest, found: &crate::pages::shared::patients::PatientView) -> Self {
-        let (patient, duplicates) = (&found.stored.id, found.duplicates());
+        let patient = &found.stored.id;
+        let duplicates = found.duplicates();
         let consents =
             v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };
         let (photographs, documents, consents) = tokio::join!(
@@ -54,7 +55,8 @@ impl<'a> ChartCards<'a> {
     }
 
     fn camera(&self) -> photos::PhotoUploadForm<'_> {
-        let (req, has_consent) = (self.req, self.consents.iter().flatten().any(consents::covers_images));
+        let req = self.req;
+        let has_consent = self.consents.iter().flatten().any(consents::covers_images);
         photos::PhotoUploadForm {
             req,
             fields: &req.http.fields,
@@ -73,7 +75,8 @@ impl<'a> ChartCards<'a> {
 
     /// Returns the label, state and CSS class for each purpose of consent. `None` if the consents could not be read.
     fn consent_states(&self) -> Option<Vec<(&'static str, &'static str, &'static str)>> {
-        let (consents, now) = (self.consents.as_ref()?, time::now_ms());
+        let consents = self.consents.as_ref()?;
+        let now = time::now_ms();
         let holds = |one: &v1::Consent| {
             !one.revoked && one.valid_from_ms <= now && (one.valid_until_ms == 0 || now < one.valid_until_ms)
         };

@@ -37,7 +37,8 @@ pub(crate) struct ImportedColumns {
 /// The facts of a registration that reception may read, and whether it has others.
 pub(crate) async fn facts_for_reception(req: &StaffRequest, registration: &PatientView) -> (Vec<Fact>, bool) {
     let all = readable::extra_facts(&registration.own().document);
-    let (count, open) = (all.len(), open_titles(req, registration, &all).await);
+    let count = all.len();
+    let open = open_titles(req, registration, &all).await;
     let shown: Vec<Fact> = all.into_iter().filter(|fact| is_plain(fact) || is_open(fact, &open)).collect();
     let has_others = shown.len() < count;
     (shown, has_others)

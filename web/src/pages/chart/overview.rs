@@ -193,7 +193,8 @@ async fn add_denial(req: &StaffRequest) -> Result<(), Problem> {
 async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
-    let (note, text) = (NoteKind::chosen(fields.get("tipo")), record::typed_text(fields)?);
+    let note = NoteKind::chosen(fields.get("tipo"));
+    let text = record::typed_text(fields)?;
     let request = new_record(req, record_id.clone(), note, |patient, time| note.document(patient, time, text))?;
     let written = notes::text_of(&request.document);
     match req.client.add_record(request).await.map(|written| req.note_write(written)) {
@@ -213,7 +214,8 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
 
 /// Returns the note's time: the current time, or the earlier time typed for a note that is copied from handwriting.
 fn authored_ms(req: &StaffRequest) -> Result<i64, Problem> {
-    let (fields, now) = (&req.http.fields, time::now_ms());
+    let fields = &req.http.fields;
+    let now = time::now_ms();
     if !fields.has("data") && !fields.has("horario") {
         // The service worker may send a note to two units. Using the time of the click makes both store an identical record.
         return Ok(fields

@@ -55,7 +55,8 @@ impl RecordView {
             ms => (zone.date(ms), zone.moment(ms)),
         };
         let summary = RecordSummary::from_document(&head.kind, &record.document, head.authored_ms, &zone);
-        let (writer, unit) = (author(&record.first_author_name), places.name(&head.unit_id));
+        let writer = author(&record.first_author_name);
+        let unit = places.name(&head.unit_id);
         let is_by_person = writer == record.first_author_name;
         // A version from a unit that was cut off reached the cluster later than it was written.
         let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
@@ -150,7 +151,8 @@ async fn read(req: &StaffRequest) -> Result<(patients::PatientView, RecordView, 
     let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
     let earlier = try_join_all(numbers.map(|number| version(req, number)).collect::<Vec<_>>()).await?;
     let first_author = earlier.last().unwrap_or(&current).author_name.clone();
-    let (patient, places) = (patients::get(req, head.patient_id).await?, UnitDirectory::of(req).await?);
+    let patient = patients::get(req, head.patient_id).await?;
+    let places = UnitDirectory::of(req).await?;
     let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
         let first_author_name = first_author.clone();
         RecordView::of(req, &places, v1::ChartRecord { head, document, reason, author_name, first_author_name })
@@ -181,20 +183,24 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
 async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let v1::GetRecordResponse { head, document, .. } = version(req, 0).await?;
-    let (head, seen_version) = (head.unwrap_or_default(), fields.parsed("versao")?);
+    let head = head.unwrap_or_default();
+    let seen_version = fields.parsed("versao")?;
     let unit = req.units.iter().find(|unit| unit.id == head.unit_id).ok_or_else(Problem::denied)?;
-    let (client, record_id) = (req.client_in(unit)?, head.id.clone());
+    let client = req.client_in(unit)?;
+    let record_id = head.id.clone();
     let next = format!("/prontuario?paciente={}&salvo=1", id_text(&head.patient_id));
     // A resubmitted form finds that its change is already made, and succeeds.
     if fields.has("acao") {
-        let (undo, reason) = (fields.get("acao") == "devolver", typed_reason(fields, "porque")?);
+        let undo = fields.get("acao") == "devolver";
+        let reason = typed_reason(fields, "porque")?;
         if head.withdrawn == undo || head.version == seen_version {
             let request = v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo };
             req.note_write(client.withdraw_record(request).await?);
         }
         return Ok(next);
     }
-    let (corrected, reason) = (corrected(req, &head, &document)?, typed_reason(fields, "motivo")?);
+    let corrected = corrected(req, &head, &document)?;
+    let reason = typed_reason(fields, "motivo")?;
     if corrected != document {
         let request = v1::AmendRecordRequest {
             header: None,
@@ -212,7 +218,8 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 fn corrected(req: &StaffRequest, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
-    let (fields, mut corrected) = (&req.http.fields, document.to_vec());
+    let fields = &req.http.fields;
+    let mut corrected = document.to_vec();
     if notes::text_of(document).is_some_and(|text| text != fields.get("texto")) {
         corrected = notes::with_text(&corrected, typed_text(fields)?).unwrap_or(corrected);
     }

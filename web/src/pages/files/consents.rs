@@ -273,7 +273,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 async fn page(req: &StaffRequest) -> PageResult {
-    let (fields, patient_id) = (&req.http.fields, req.http.fields.id("paciente")?);
+    let fields = &req.http.fields;
+    let patient_id = req.http.fields.id("paciente")?;
     let whole = match req.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
         true => Box::pin(with_documents(req, &patient_id)).await,
         false => Err(Problem::denied()),
@@ -338,13 +339,15 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
     Box::pin(crate::pages::shared::separation::check_form(req)).await?;
     let fields = &req.http.fields;
-    let (is_new, consent_forms) = (!fields.has("id"), sent.of("arquivo"));
+    let is_new = !fields.has("id");
+    let consent_forms = sent.of("arquivo");
     let consent = if is_new { id_of_form(fields, 0)? } else { fields.parsed("id")? };
     let saving = async {
         for consent_form in &consent_forms {
             consent_form.check(req, false).await?;
         }
-        let (patient, date_ms) = (fields.parsed::<Id>("paciente")?, fields.parsed("agora")?);
+        let patient = fields.parsed::<Id>("paciente")?;
+        let date_ms = fields.parsed("agora")?;
         if is_new {
             grant_from_form(req, consent).await?;
         }
@@ -359,7 +362,8 @@ async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Probl
 
 async fn grant_from_form(req: &StaffRequest, id: Id) -> Result<Id, Problem> {
     let fields = &req.http.fields;
-    let (purposes, signed) = (ticked(fields), req.zone.day(list::typed_date(req)?));
+    let purposes = ticked(fields);
+    let signed = req.zone.day(list::typed_date(req)?);
     let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
     if purposes.is_empty() {
         return Err(Problem::invalid("Marque o que o paciente autorizou."));

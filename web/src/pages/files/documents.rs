@@ -95,7 +95,8 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 
 async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
     Box::pin(crate::pages::shared::separation::check_form(req)).await?;
-    let (fields, uploads) = (&req.http.fields, sent.of("arquivo"));
+    let fields = &req.http.fields;
+    let uploads = sent.of("arquivo");
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;

@@ -118,7 +118,8 @@ pub(crate) async fn read_range(
 
 /// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
 pub(crate) fn send_attachment(req: &StaffRequest, document: &[u8]) -> PageResult {
-    let (fields, files) = (&req.http.fields, RecordSummary::from_document("", document, 0, &req.zone).files);
+    let fields = &req.http.fields;
+    let files = RecordSummary::from_document("", document, 0, &req.zone).files;
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
     let (media_type, ending) = file.format();
     let disposition = format!("attachment; filename=registro.{ending}");

@@ -148,7 +148,8 @@ impl FileList {
     pub(crate) async fn read(req: &StaffRequest, of: Of) -> Result<Self, Problem> {
         let fields = &req.http.fields;
         let token = HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
-        let (withdrawn, page) = (fields.has("retirados"), Some(v1::Page { size: PAGE_SIZE, token }));
+        let withdrawn = fields.has("retirados");
+        let page = Some(v1::Page { size: PAGE_SIZE, token });
         let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), withdrawn, newest_first: true, page };
         let list = req.client.list_files(request).await?;
         let older = match HEXLOWER.encode(&list.next_page_token) {
@@ -234,7 +235,9 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
 
 async fn apply(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let (client, file_id, action) = (client_in_owning_unit(req)?, fields.id("id")?, fields.get("acao"));
+    let client = client_in_owning_unit(req)?;
+    let file_id = fields.id("id")?;
+    let action = fields.get("acao");
     let list = match (fields.has("paciente"), fields.get("lista")) {
         (false, _) => "/documentos?".to_owned(),
         (true, "fotos") => format!("/fotos?paciente={}&", fields.parsed::<Id>("paciente")?),

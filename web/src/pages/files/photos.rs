@@ -102,7 +102,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 async fn page(req: &StaffRequest) -> PageResult {
-    let (fields, patient_id) = (&req.http.fields, req.http.fields.id("paciente")?);
+    let fields = &req.http.fields;
+    let patient_id = req.http.fields.id("paciente")?;
     if !req.is_clinician() {
         return Err(Problem::denied());
     }
@@ -139,7 +140,8 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 
 async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
     Box::pin(crate::pages::shared::separation::check_form(req)).await?;
-    let (fields, photos) = (&req.http.fields, sent.of("arquivo"));
+    let fields = &req.http.fields;
+    let photos = sent.of("arquivo");
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
     let typed_ms = fields.has("data").then(|| list::typed_date(req)).transpose()?;
     let (kind, _) =

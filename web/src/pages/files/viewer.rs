@@ -49,7 +49,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     }
     let first = opened.first().ok_or_else(Problem::not_found)?;
 
-    let (patient_id, is_document) = (first.patient_id.clone(), first.media_type() == MediaType::Document);
+    let patient_id = first.patient_id.clone();
+    let is_document = first.media_type() == MediaType::Document;
     let (header, patient_name, list, of) = if patient_id.is_empty() {
         (String::new(), String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
     } else {
@@ -73,7 +74,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         listed.into_iter().map(|file| FileView::of(&req, file)).filter(|file| file.may_open).collect();
     let place = all.iter().position(|file| file.stored.id == first.id).filter(|_| opened.len() == 1 && !is_document);
     let neighbour = |step| Some(all.get(place?.checked_add_signed(step)?)?.id.clone());
-    let (earlier, later) = (neighbour(-1), neighbour(1));
+    let earlier = neighbour(-1);
+    let later = neighbour(1);
     let with_remarks = |file: FileView| {
         let stored = opened.iter().find(|image| image.id == file.stored.id)?.clone();
         Some(FileView { stored: v1::Image { replaced_by_id: file.stored.replaced_by_id.clone(), ..stored }, ..file })

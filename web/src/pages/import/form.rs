@@ -89,7 +89,8 @@ pub(super) struct PossibleMatch<'a> {
 pub(super) fn parts(report: &ImportReport) -> Vec<FilePart<'_>> {
     let mut files: Vec<(usize, &FileReport)> = listed(report).collect();
     files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
-    let (mut parts, mut columns) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut columns = 0;
     for (index, file) in files.into_iter().take(PARTS_MAX) {
         let layout = file.table.as_ref().filter(|layout| columns + layout.columns.len() <= COLUMNS_MAX);
         columns += layout.map_or(0, |layout| layout.columns.len());

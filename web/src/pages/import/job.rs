@@ -72,7 +72,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             req.page(TITLE, &ProgressPage { job: &job, step: *step, advance: *advance })
         }
         JobStage::Previewed { report, has_changed } => {
-            let (has_changed, earlier_sources) = (*has_changed, super::recent_sources(&req).await);
+            let has_changed = *has_changed;
+            let earlier_sources = super::recent_sources(&req).await;
             let preview =
                 PreviewPage { has_changed, earlier_sources, ..PreviewPage::of(&req, &job, &state, Some(report)) };
             req.page(TITLE, &preview)
@@ -108,7 +109,8 @@ pub(crate) async fn download(req: StaffRequest) -> PageResult {
         let issue = issues.get(&(u64::from(row.place.line), row.code)).copied();
         (row.place.line, words::reason(row, layout, issue))
     });
-    let (rows, client) = (rows.collect(), cluster_for(&req, &job.state().choices)?);
+    let rows = rows.collect();
+    let client = cluster_for(&req, &job.state().choices)?;
     let table = job.refused_rows(&client, part, rows, req.http.app.imports.try_permit()?).await?;
     let name = format!("attachment; filename=\"linhas-recusadas-{}.csv\"", part + 1);
     Ok(([("content-type", "text/csv; charset=utf-8"), ("content-disposition", name.as_str())], table).into_response())

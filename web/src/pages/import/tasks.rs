@@ -36,7 +36,8 @@ impl ClinicianTasks {
         }
         let (records, has_more) = import_tasks::first(req, true, COUNTED_PAGES).await?;
         req.http.app.held_records.insert(req, records.len());
-        let (mut tasks, mut asked) = (Self { has_more, ..Self::default() }, BTreeSet::new());
+        let mut tasks = Self { has_more, ..Self::default() };
+        let mut asked = BTreeSet::new();
         for item in records {
             match item.reason() {
                 HeldReason::Clinician => *tasks.routine.entry(item.source).or_default() += 1,
@@ -59,7 +60,9 @@ pub(crate) async fn approve(req: StaffRequest) -> PageResult {
         return Err(Problem::denied());
     }
     let approving = async {
-        let (source, began, mut token) = (req.http.fields.get("origem"), Instant::now(), Bytes::new());
+        let source = req.http.fields.get("origem");
+        let began = Instant::now();
+        let mut token = Bytes::new();
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
                 import_tasks::page(&req, true, &token).await?;

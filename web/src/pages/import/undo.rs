@@ -67,7 +67,8 @@ async fn undo(req: &StaffRequest) -> Result<String, Problem> {
         let what = "Você tem uma importação em andamento.";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
     }
-    let (permit, client) = (imports.try_permit()?, req.import_client_in(&req.unit)?);
+    let permit = imports.try_permit()?;
+    let client = req.import_client_in(&req.unit)?;
     // Drop the job, because its result page would keep saying that the rows are imported.
     imports.discard_result(id);
     // The undo runs in its own task, so that it continues if the tab is closed.
@@ -118,7 +119,8 @@ async fn patient_links(req: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String,
 }
 
 async fn booking_links(req: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
-    let (client, mut bookings) = (req.client_for_all_units()?, Vec::new());
+    let client = req.client_for_all_units()?;
+    let mut bookings = Vec::new();
     for id in ids {
         let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
         // A booking that the person may not read is counted in `unnamed`.

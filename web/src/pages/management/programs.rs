@@ -54,9 +54,11 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
 
 async fn give_secret(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
-    let (fields, secret) = (&req.http.fields, secret()?);
+    let fields = &req.http.fields;
+    let secret = secret()?;
     let (name, step) = if fields.get("acao") == "cadastrar" {
-        let (country, grant) = (fields.get("pais").to_uppercase(), Some(grant(fields)?));
+        let country = fields.get("pais").to_uppercase();
+        let grant = Some(grant(fields)?);
         (fields.get("nome"), Step::Register(v1::ProgramRegistration { country, grant, secret: secret.clone() }))
     } else {
         (fields.get("programa"), Step::NewSecret(secret.clone()))
@@ -65,7 +67,8 @@ async fn give_secret(req: &StaffRequest) -> PageResult {
     let all = req.client.list_programs(v1::ListProgramsRequest { read: Some(LINEARIZABLE) }).await?.programs;
     let program = all.into_iter().find(|one| one.name == name.trim()).ok_or_else(Problem::not_found)?;
     let gateway = req.http.app.gateway.origin();
-    let (has_gateway, origin) = (gateway.is_some(), gateway.unwrap_or_else(|| req.http.origin_for_others()));
+    let has_gateway = gateway.is_some();
+    let origin = gateway.unwrap_or_else(|| req.http.origin_for_others());
     req.page("Pessoas", &Secret { program, secret, origin, has_gateway })
 }
 

@@ -57,7 +57,8 @@ fn alive(mut who: v1::Demographics) -> v1::Demographics {
 }
 
 async fn amend(req: &StaffRequest, patient: &patients::PatientView, who: v1::Demographics) -> Result<(), Problem> {
-    let (patient_id, seen_version) = (patient.stored.id.clone(), patient.stored.version);
+    let patient_id = patient.stored.id.clone();
+    let seen_version = patient.stored.version;
     let request = v1::AmendPatientRequest { header: None, patient_id, seen_version, demographics: Some(who) };
     req.note_write(req.client.amend_patient(request).await?);
     Ok(())

@@ -33,7 +33,8 @@ pub(crate) async fn list(
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let (patient, skip) = (fields.id("paciente").unwrap_or_default(), fields.parsed("depois").unwrap_or(0));
+    let patient = fields.id("paciente").unwrap_or_default();
+    let skip = fields.parsed("depois").unwrap_or(0);
     let found = list(&req, patient.clone(), skip).await?;
     let ids = found.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
     let patients = PatientList::read(&req, ids.collect()).await?;
@@ -48,7 +49,9 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
 pub(crate) async fn decide(req: StaffRequest) -> PageResult {
     let deciding = async {
         let fields = &req.http.fields;
-        let (patient_id, other_id, undo) = (fields.id("id")?, fields.id("outro")?, fields.get("acao") == "desfazer");
+        let patient_id = fields.id("id")?;
+        let other_id = fields.id("outro")?;
+        let undo = fields.get("acao") == "desfazer";
         let request = v1::TellPatientsApartRequest { header: None, patient_id, other_id, undo };
         req.note_write(req.client.tell_patients_apart(request).await?);
         Ok(format!("/parecidos?paciente={}&salvo=1", id_text(&fields.id("paciente").unwrap_or_default())))

@@ -93,7 +93,9 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
 async fn merge(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let main = patients::registration(req, fields.id("id")?, 0).await?;
-    let (main_id, duplicate_id, undo) = (main.stored.id, fields.id("outro")?, fields.get("acao") == "separar");
+    let main_id = main.stored.id;
+    let duplicate_id = fields.id("outro")?;
+    let undo = fields.get("acao") == "separar";
     // Two registrations are often of two units, and a call in one unit's name has no right in the other.
     let client = if req.person.unit_ids.is_empty() {
         req.client_in(&v1::SessionUnit::default())?

@@ -83,7 +83,8 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
         visits =
             Some(PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?);
     }
-    let (header, fields) = (PatientHeader::new(&req, &patient, Tab::Registration), &req.http.fields);
+    let header = PatientHeader::new(&req, &patient, Tab::Registration);
+    let fields = &req.http.fields;
     let (other_data, has_closed_data) = crate::pages::chart::imported_columns::facts_for_reception(&req, edited).await;
     let pairs = super::duplicates::list(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
     let page = RegistrationPage {
@@ -149,11 +150,13 @@ async fn already_registered(mut req: StaffRequest) -> PageResult {
 }
 
 async fn register(req: &StaffRequest) -> Result<String, Problem> {
-    let (fields, who) = (&req.http.fields, demographics_from_form(&req.http.fields));
+    let fields = &req.http.fields;
+    let who = demographics_from_form(&req.http.fields);
     check(&who, &v1::Demographics::default(), req.zone.today())?;
     let patient_id = fields.id("novo")?;
     let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
-    let (unit_id, sent) = (req.unit.id.clone(), values(&who));
+    let unit_id = req.unit.id.clone();
+    let sent = values(&who);
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
     if !req.note_write(req.client.register_patient(request).await?).changed {
         // The name is encrypted, so the rules would treat a different patient on the same form as a retry.
@@ -179,8 +182,8 @@ async fn correct(mut req: StaffRequest) -> PageResult {
 async fn amend(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let patient_id = edited_id(fields)?;
-    let (stored, mut who) =
-        (patients::registration(req, patient_id.clone(), 0).await?.own(), demographics_from_form(fields));
+    let stored = patients::registration(req, patient_id.clone(), 0).await?.own();
+    let mut who = demographics_from_form(fields);
     check(&who, &stored, req.zone.today())?;
     if stored.social_name.is_some() && fields.all("social").next().is_some() {
         who.social_name.get_or_insert_default();
@@ -201,7 +204,8 @@ async fn amend(req: &StaffRequest) -> Result<String, Problem> {
 /// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people
 /// changed, this person's input stays.
 async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Problem> {
-    let (id, seen_version) = (edited_id(&req.http.fields)?, req.http.fields.parsed("versao")?);
+    let id = edited_id(&req.http.fields)?;
+    let seen_version = req.http.fields.parsed("versao")?;
     req.catch_up().await;
     let current = patients::registration(req, id.clone(), 0).await?;
     let seen = match patients::registration(req, id, seen_version).await {
@@ -209,7 +213,8 @@ async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Prob
         Err(_) if is_provisional(seen_version) => None,
         seen => Some(values(&seen?.own())),
     };
-    let (theirs, ours) = (values(&current.own()), values(&demographics_from_form(&req.http.fields)));
+    let theirs = values(&current.own());
+    let ours = values(&demographics_from_form(&req.http.fields));
     let before = seen.as_ref().unwrap_or(&ours);
     let mut changes = Vec::new();
     for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != before[*at]) {

@@ -33,7 +33,8 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     let request =
         v1::ListAlertsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?), only_waiting };
     let answer = req.client.list_alerts(request).await.map_err(problem)?;
-    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&req));
+    let next = HEXLOWER.encode(&answer.next_page_token);
+    let is_officer = acts_as_officer(&req);
     page(&req, PATH, &Alerts { req: &req, alerts: answer.alerts, only_waiting, is_officer, next })
 }
 
@@ -83,7 +84,8 @@ pub(super) async fn find(req: &StaffRequest, number: u32) -> Result<Option<v1::A
 }
 
 pub(super) fn title(alert: &v1::Alert) -> String {
-    let (who, count) = (if alert.actor.is_empty() { NAMELESS } else { &alert.actor }, alert.count);
+    let who = if alert.actor.is_empty() { NAMELESS } else { &alert.actor };
+    let count = alert.count;
     match alert.kind() {
         AlertKind::ManyCharts => format!("Prontuários de {count} pacientes abertos em uma hora por {who}"),
         AlertKind::Night => format!("Prontuário aberto à noite por {who}"),

@@ -106,7 +106,8 @@ pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> R
     let line = |one: &v1::CopyRequest| {
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
         let (name, about) = patient_list::name_and_birth(&patients, &one.patient_id);
-        let (received, due) = (zone.date(one.received_ms), words::day(zone, &one.due_day));
+        let received = zone.date(one.received_ms);
+        let due = words::day(zone, &one.due_day);
         CopyRequestRow {
             number: one.number,
             patient_id: id_text(&one.patient_id),

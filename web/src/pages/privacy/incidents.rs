@@ -41,7 +41,8 @@ pub(super) async fn list(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
     let answer = req.client.list_incidents(request).await.map_err(problem)?;
-    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&req));
+    let next = HEXLOWER.encode(&answer.next_page_token);
+    let is_officer = acts_as_officer(&req);
     page(&req, PATH, &List { zone: &req.zone, incidents: answer.incidents, is_officer, next })
 }
 

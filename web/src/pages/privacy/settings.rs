@@ -25,7 +25,8 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     if req.http.problem.is_none() || !acts_as_officer(&req) {
         let dpo_tasks = req.client.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-        let (now, fields) = (dpo_tasks.settings.unwrap_or_default(), &mut req.http.fields);
+        let now = dpo_tasks.settings.unwrap_or_default();
+        let fields = &mut req.http.fields;
         fields.replace("prontuarios", now.charts_per_hour);
         fields.replace("noite", now.night_from);
         fields.replace("manha", now.night_until);

@@ -36,7 +36,9 @@ pub(super) fn restorable(zone: &Zone, report: &v1::GetProtectionResponse) -> Vec
 
 impl AvailabilityBar {
     pub(super) fn of(place: &v1::ProtectionPlace, zone: &Zone, now_ms: i64) -> Self {
-        let (mut days, mut total_ms, mut last) = (Vec::new(), 0, None);
+        let mut days = Vec::new();
+        let mut total_ms = 0;
+        let mut last = None;
         for day in periods(zone, now_ms) {
             let out_ms: i64 =
                 place.outages.iter().map(|one| (one.to_ms.min(day.end) - one.from_ms.max(day.start)).max(0)).sum();

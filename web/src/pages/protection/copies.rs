@@ -46,7 +46,8 @@ pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
 }
 
 fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> Row<'a> {
-    let (is_late, until) = (now_ms > backup.due_ms, format!("até {}", zone.short_day(backup.updated_ms)));
+    let is_late = now_ms > backup.due_ms;
+    let until = format!("até {}", zone.short_day(backup.updated_ms));
     let records = (if is_late { "warn" } else { "good" }, until);
     let images = if backup.missing_chunks > 0 { ("warn", "incompletas".to_owned()) } else { records.clone() };
     let next = match backup {

@@ -57,7 +57,8 @@ impl<'a> ClusterDiagram<'a> {
             let y = top.map_or(0, |_| FIRST_ROW) + nth / 2 * ROW;
             boxes.push(NodeBox { place, x: nth % 2 * (WIDTH - BOX_WIDTH), y, is_on_top: false });
         }
-        let (mut links, mut sentences) = (Vec::new(), succession(&report.places));
+        let mut links = Vec::new();
+        let mut sentences = succession(&report.places);
         for link in &report.links {
             let mut ends =
                 boxes.iter().filter(|one| [link.one_node_id, link.other_node_id].contains(&one.place.node_id));

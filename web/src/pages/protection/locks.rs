@@ -78,7 +78,8 @@ impl LocksSection {
 
 impl LockTile {
     fn of(req: &StaffRequest, server: &v1::ComputerLock) -> Self {
-        let (state, (word, meaning)) = (server.state(), describe_state(Lang::PtBr, server.state()));
+        let state = server.state();
+        let (word, meaning) = describe_state(Lang::PtBr, server.state());
         let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
         let mut facts = vec![meaning];
         match state {
@@ -89,7 +90,8 @@ impl LockTile {
         if has_lock {
             facts.extend(condition(req, server));
         }
-        let (decides, http) = (has_lock && req.has_role(Kind::Manager), &req.http);
+        let decides = has_lock && req.has_role(Kind::Manager);
+        let http = &req.http;
         let is_agreed = server.keepers.iter().all(|unlock_server| unlock_server.answers);
         Self {
             node_id: server.node_id,
@@ -173,7 +175,9 @@ impl LockOrder {
 
     fn outcome(self, answer: &v1::OrderLockResponse) -> OrderOutcome {
         let server = answer.computer.clone().unwrap_or_default();
-        let (name, silent, blocks) = (&server.name, unresponsive_unlock_servers(&server), self == Self::Block);
+        let name = &server.name;
+        let silent = unresponsive_unlock_servers(&server);
+        let blocks = self == Self::Block;
         if server.is_blocked != blocks {
             let lines = vec!["Outra pessoa pode ter dado a ordem contrária. Repita, e ligue para a TI.".to_owned()];
             return OrderOutcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };

@@ -136,7 +136,8 @@ async fn decide(req: &StaffRequest) -> Result<String, Problem> {
         return changed;
     }
     let fields = &req.http.fields;
-    let (name, number) = (fields.get("computador").to_owned(), fields.parsed("pedido")?);
+    let name = fields.get("computador").to_owned();
+    let number = fields.parsed("pedido")?;
     let all = handover_tasks::computers(req).await?;
     let computer = all.iter().find(|one| one.name == name).ok_or_else(Problem::not_found)?;
     // The manager's right holds in the computer's unit, which need not be the unit of this page.

@@ -27,7 +27,8 @@ impl Tasks {
         let mut tasks = Self::default();
         for item in &report.todo {
             let is_risk = matches!(item.urgency(), Urgency::Risk | Urgency::Limit | Urgency::Accepted);
-            let (list, task) = (if is_risk { &mut tasks.risks } else { &mut tasks.open }, Task::of(item));
+            let list = if is_risk { &mut tasks.risks } else { &mut tasks.open };
+            let task = Task::of(item);
             match list.iter_mut().find(|known| (&known.title, &known.step) == (&task.title, &task.step)) {
                 Some(known) => {
                     known.nodes.extend(task.nodes);

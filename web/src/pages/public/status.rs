@@ -171,7 +171,8 @@ pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
 
 /// Waits for the cluster's next state, and returns as soon as the open page's version is outdated.
 async fn next_cluster_view(http: &BrowserRequest, unit: Option<&[u8]>) -> ClusterView {
-    let (mut cluster_view, seen) = (http.app.cluster_view.clone(), http.fields.get("versao"));
+    let mut cluster_view = http.app.cluster_view.clone();
+    let seen = http.fields.get("versao");
     drop(
         tokio::time::timeout(
             HEARTBEAT_WAIT,
@@ -186,7 +187,8 @@ fn heartbeat_body(http: &BrowserRequest, version: &str, service_state: ServiceSt
     let gateway = http.app.gateway.is_enabled().filter(|_| !http.is_outside());
     let unlocked =
         http.gateway_client().is_some() && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some();
-    let (tone, word) = (service_state.tone(), service_state.word());
+    let tone = service_state.tone();
+    let word = service_state.word();
     serde_json::json!({"version": version, "tone": tone, "word": word, "door": gateway, "unlocked": unlocked})
 }
 

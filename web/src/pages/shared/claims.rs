@@ -17,7 +17,8 @@ pub(crate) struct ClaimView {
 impl ClaimView {
     /// Returns `None` for a kind of claim that only a newer release knows.
     pub(crate) fn of(claim: &v1::Claim) -> Option<Self> {
-        let (kind, why) = (Claim::from_name(&claim.kind)?, Lang::PtBr.say(claim.why()));
+        let kind = Claim::from_name(&claim.kind)?;
+        let why = Lang::PtBr.say(claim.why());
         let (tone, brief) = match claim.status() {
             "holds" => ("good", format!("há {}", span(claim.age_ms))),
             "limit" => ("mute", "sem garantia".to_owned()),

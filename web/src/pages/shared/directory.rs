@@ -32,7 +32,8 @@ pub(crate) struct Directory {
 
 impl Directory {
     pub(crate) async fn of(req: &StaffRequest) -> Result<Self, Error> {
-        let (read, unit_id) = (Some(LOCAL), req.unit.id.clone());
+        let read = Some(LOCAL);
+        let unit_id = req.unit.id.clone();
         let professionals =
             req.client.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
         let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });

@@ -64,7 +64,8 @@ pub(crate) async fn search(mut req: StaffRequest) -> PageResult {
     if req.http.fields.has("digitando") {
         return suggest(&req).await;
     }
-    let (matches, fields) = (find_typed(&mut req).await?, &req.http.fields);
+    let matches = find_typed(&mut req).await?;
+    let fields = &req.http.fields;
     req.page("Pacientes", &SearchPage { req: &req, fields, answers: MatchList { fields, matches } })
 }
 

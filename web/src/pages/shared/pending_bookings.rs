@@ -28,7 +28,8 @@ pub(crate) async fn bookings(req: &StaffRequest, is_wanted: impl Fn(&Bytes, &v1:
         let content = item.content?;
         let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
         let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
-        let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), booking_history::time(req, slot));
+        let address = format!("/pendencia?id={}", id_text(&item.id));
+        let time = booking_history::time(req, slot);
         Some(PendingBooking { address, patient: content.patient_name, time, state: words::state_label(wanted.state()) })
     });
     undecided.collect()

@@ -35,7 +35,8 @@ pub(crate) async fn check_warning_seen(req: &StaffRequest) -> Result<(), Problem
     if !is_from_chart || fields.has("avisado") {
         return Ok(());
     }
-    let (patient_id, page) = (fields.id("paciente")?, Some(v1::Page { size: 1, ..Default::default() }));
+    let patient_id = fields.id("paciente")?;
+    let page = Some(v1::Page { size: 1, ..Default::default() });
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
     // A failed read does not block the note, because a chart that cannot be read may still accept writes.
     if req.client.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {

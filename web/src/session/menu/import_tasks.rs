@@ -24,7 +24,8 @@ pub(crate) async fn first(
     with_record: bool,
     pages: usize,
 ) -> Result<(Vec<v1::HeldItem>, bool), Error> {
-    let (mut items, mut token) = (Vec::new(), axum::body::Bytes::new());
+    let mut items = Vec::new();
+    let mut token = axum::body::Bytes::new();
     for _ in 0..pages {
         let answer = page(req, with_record, &token).await?;
         items.extend(answer.items);

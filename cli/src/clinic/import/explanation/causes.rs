@@ -18,7 +18,8 @@ pub(super) fn lines(cause: &IssueCause, report: &ImportReport, lang: Lang) -> Ve
         _ => ('▲', &report.issues),
     };
     let issues: Vec<&Issue> = listed.iter().filter(|it| (it.what, it.code) == (cause.what, cause.code)).collect();
-    let (medium, is_unread) = (Frontend::Terminal(lang), cause.what == IssueKind::Unread);
+    let medium = Frontend::Terminal(lang);
+    let is_unread = cause.what == IssueKind::Unread;
     // The report counts more issues than it lists, so a cause may have no example.
     let first =
         issues.first().map_or(ImportProblem { code: cause.code, ..ImportProblem::default() }, |issue| problem(issue));

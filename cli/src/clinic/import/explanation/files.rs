@@ -51,7 +51,8 @@ pub(in crate::clinic::import) fn files(report: &ImportReport, lang: Lang) -> Vec
 fn describe_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<String> {
     let is_dry_run = report.is_dry_run;
     let Some(layout @ TableLayout { kind, .. }) = &files[0].table else { return Vec::new() };
-    let (kind, entries) = (json_key(kind), files.iter().map(|file| file.entries).sum::<u64>());
+    let kind = json_key(kind);
+    let entries = files.iter().map(|file| file.entries).sum::<u64>();
     let mut lines = vec![format!(
         "  {}",
         say!(

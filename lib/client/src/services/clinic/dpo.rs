@@ -16,7 +16,8 @@ impl Cluster {
     /// An incident entry that sets the scope is such a call.
     #[must_use]
     pub fn patiently(&self) -> Self {
-        let (attempt_timeout, all) = (SCAN_TIME_MAX, SCAN_TIME_MAX + self.policy().read_deadline);
+        let attempt_timeout = SCAN_TIME_MAX;
+        let all = SCAN_TIME_MAX + self.policy().read_deadline;
         self.with_policy(RetryPolicy {
             attempt_timeout,
             read_deadline: all,

@@ -81,14 +81,16 @@ impl Cluster {
 
     /// Invites a person with a new secret.
     pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<Invited, Error> {
-        let (secret, login) = (secret()?, request.login.trim().to_lowercase());
+        let secret = secret()?;
+        let login = request.login.trim().to_lowercase();
         self.invite_person(v1::InvitePersonRequest { secret: secret.clone(), ..request }).await?;
         self.invited(&secret, |person| person.login == login).await
     }
 
     /// Resets a person's password and second factor, and invites the person again.
     pub async fn reset(&self, id: Id) -> Result<Invited, Error> {
-        let (secret, change) = (secret()?, v1::PersonChange::Reset.into());
+        let secret = secret()?;
+        let change = v1::PersonChange::Reset.into();
         self.manage_person(v1::ManagePersonRequest {
             header: None,
             person_id: id.to_wire(),

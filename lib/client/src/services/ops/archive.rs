@@ -66,7 +66,8 @@ impl AdminNode {
         place: &ArchiveLocation,
         catalog: &Catalog,
     ) -> Result<v1::Drill, archive::Error> {
-        let (mut client, (sender, pieces)) = (ArchiveServiceClient::new(self.channel()), mpsc::channel(8));
+        let mut client = ArchiveServiceClient::new(self.channel());
+        let (sender, pieces) = mpsc::channel(8);
         let beginning = async {
             let mut answers = client.restore_on_trial(ReceiverStream::new(pieces)).await?.into_inner();
             let number = answers.message().await?.unwrap_or_default().number;
@@ -129,7 +130,8 @@ pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
     call: impl Future<Output = Result<S, Status>>,
 ) -> Result<Option<Bytes>, Status> {
     let timed_out = |_| timed_out();
-    let (mut pieces, mut file) = (timeout(ORDER_TIMEOUT, call).await.map_err(timed_out)??, BytesMut::new());
+    let mut pieces = timeout(ORDER_TIMEOUT, call).await.map_err(timed_out)??;
+    let mut file = BytesMut::new();
     while file.len() as u64 <= FILE_BYTES_MAX {
         match timeout(PIECE_TIMEOUT, pieces.try_next()).await.map_err(timed_out)? {
             Ok(Some(piece)) => file.extend_from_slice(&piece),

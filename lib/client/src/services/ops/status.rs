@@ -78,8 +78,8 @@ impl Cluster {
     /// election. Returns `None` if no endpoint leads after that.
     pub fn leader(&self) -> BoxFuture<'_, Option<(AdminNode, v1::GetStatusResponse)>> {
         Box::pin(async move {
-            let (nodes, deadline) =
-                (self.admin_nodes(), Instant::now() + ELECTION_TIME_MAX.min(self.policy().read_deadline));
+            let nodes = self.admin_nodes();
+            let deadline = Instant::now() + ELECTION_TIME_MAX.min(self.policy().read_deadline);
             loop {
                 let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
                 let answers =

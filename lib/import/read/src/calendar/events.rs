@@ -122,7 +122,8 @@ impl<'a> EventReader<'a> {
         let mut event = self.next_event.take();
         // Nesting depth inside alarms, time zones or tasks.
         let mut depth = 0_u32;
-        let (mut bytes, mut zone) = (Vec::new(), None::<ZoneDefinition>);
+        let mut bytes = Vec::new();
+        let mut zone = None::<ZoneDefinition>;
         while let Some(line) = self.unfolded_line(&mut bytes)? {
             let (name, rest) = bytes.split_at(bytes.iter().position(|byte| b":;".contains(byte)).unwrap_or(0));
             let is = |word: &str| name.eq_ignore_ascii_case(word.as_bytes());
@@ -198,7 +199,8 @@ impl<'a> EventReader<'a> {
         loop {
             let buffer = self.text.fill_buf()?;
             let length = buffer.iter().position(|byte| matches!(byte, b'\r' | b'\n')).unwrap_or(buffer.len());
-            let (end, is_over) = (buffer.get(length).copied(), buffer.is_empty());
+            let end = buffer.get(length).copied();
+            let is_over = buffer.is_empty();
             bytes.extend(&buffer[..length.min((LINE_BYTES_MAX + 1).saturating_sub(bytes.len()))]);
             self.text.consume(length + usize::from(end.is_some()));
             // A program that writes CRLF as text on Windows gives CR CR LF.

@@ -37,8 +37,11 @@ pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Op
         [first, others @ ..] => (first.clone(), !others.is_empty()),
         [] => return None,
     };
-    let (start, end) = (words[first.start].start, words[first.end - 1].end);
-    let (before, name, after) = (&title[..start], &title[start..end], &title[end..]);
+    let start = words[first.start].start;
+    let end = words[first.end - 1].end;
+    let before = &title[..start];
+    let name = &title[start..end];
+    let after = &title[end..];
     let keys = |text: &str| key(text).split(' ').map(str::to_owned).collect::<Vec<_>>();
     let (keys_before, keys_after) = (keys(before), keys(after));
     if list_contains(ERRANDS, &keys_before[0]) || keys_before.iter().any(|word| list_contains(BLOCKS, word)) {
@@ -82,7 +85,8 @@ fn is_joined(title: &str, words: &[Range<usize>], at: usize) -> bool {
 
 /// Returns the longest known names in the title, as ranges of word indices.
 fn known_name_ranges(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str) -> bool) -> Vec<Range<usize>> {
-    let (mut found, mut first) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut first = 0;
     while first < words.len() {
         let further = (first..).take(NAME_WORDS_MAX).take_while(|at| is_joined(title, words, *at)).count();
         let last = (first + 1..=first + further).rfind(|last| is_known(&title[words[first].start..words[*last].end]));

@@ -78,7 +78,8 @@ struct CalendarReader<'a, 'b> {
 
 impl CalendarReader<'_, '_> {
     fn read(&mut self, mut events: EventReader<'_>) -> io::Result<ControlFlow<StopReason>> {
-        let (mut waiting, mut waiting_bytes) = (Vec::new(), 0);
+        let mut waiting = Vec::new();
+        let mut waiting_bytes = 0;
         while let Some(event) = events.next()? {
             let (line, header) = (event.line, &events.header);
             if is_series(&event)
@@ -142,7 +143,8 @@ impl CalendarReader<'_, '_> {
         }
         event.fault.map_or(Ok(()), Err)?;
         let Some(mut draft) = EventTemplate::from_event(event, header, self.file_stem)? else { return Ok(None) };
-        let (first, status) = (draft.period.start.clone(), draft.status);
+        let first = draft.period.start.clone();
+        let status = draft.status;
         if !is_series(event) {
             return Ok(Some((draft, vec![Occurrence { id, start: first, status }])));
         }
@@ -322,7 +324,8 @@ fn appointment_document(event: &Event, place: &str, subject: &mut EventSubject) 
     };
     let write = |appointment: &Appointment<'_>| serde_json::to_vec(appointment).unwrap_or_default();
     let mut appointment_document = write(&appointment);
-    let (bytes, max) = (appointment_document.len(), APPOINTMENT_DOCUMENT_BYTES_MAX);
+    let bytes = appointment_document.len();
+    let max = APPOINTMENT_DOCUMENT_BYTES_MAX;
     subject.set_aside.extend((bytes > max).then(|| Problem::from(Fault::DocumentTooLarge { bytes, max })));
     while appointment_document.len() > max {
         let texts = [&mut appointment.description, &mut appointment.comment];

@@ -83,7 +83,8 @@ impl EventSubject {
     }
 
     pub(crate) fn from_texts(summary: &str, description: &str, practitioner: &str, attendee: Option<String>) -> Self {
-        let (summary, description) = (values::single_line(summary, NAME_CHARS_MAX), plain_text(description));
+        let summary = values::single_line(summary, NAME_CHARS_MAX);
+        let description = plain_text(description);
         let mut parts = split_summary(&summary);
         let status = parts.iter().enumerate().find_map(|(at, part)| Some((at, status_in(part)?)));
         if let Some((at, _)) = status.filter(|(_, status)| *status != BookingStatus::Booked) {
@@ -99,7 +100,8 @@ impl EventSubject {
         let is_for_patient = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty() || has_service(&summary);
         let in_summary = || {
             let found = best_name(&parts, practitioner);
-            let (full, single) = (found.clone().filter(|it| it.contains(' ')), found.filter(|_| is_for_patient));
+            let full = found.clone().filter(|it| it.contains(' '));
+            let single = found.filter(|_| is_for_patient);
             full.or_else(|| attendee.clone()).or(single)
         };
         let in_description = labelled_value(&description, &["paciente", "nome do paciente", "cliente", "patient"])
@@ -206,7 +208,8 @@ fn name_in(part: &str) -> Option<String> {
 
 /// Returns the summary's text without the name and the numbers.
 pub(super) fn service_without_name(name: &str, parts: &[String]) -> String {
-    let (name, labels) = (key(name), ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"]);
+    let name = key(name);
+    let labels = ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"];
     let rest = parts.iter().map(|part| {
         let is_name_word = |word: &&str| {
             !list_contains(LINKS, word)
@@ -285,7 +288,8 @@ impl Contact {
             let (words, from_number) = rest.split_at(start);
             let (number, after) =
                 from_number.split_at(from_number.find(|c| !is_of_number(c)).unwrap_or(from_number.len()));
-            let (words, number) = (key(words), number.trim_end_matches(|c: char| !c.is_ascii_digit()));
+            let words = key(words);
+            let number = number.trim_end_matches(|c: char| !c.is_ascii_digit());
             let label = words.trim_end_matches(" do paciente").trim_end_matches(" da paciente");
             let label = label.rsplit(' ').next().unwrap_or_default();
             let has_cpf_form = number.len() == 14 && number.matches('.').count() == 2;

@@ -53,7 +53,8 @@ fn zone_named(name: &str, header: &CalendarHeader) -> Option<TimeZone> {
     }
     let offset =
         name.trim_start_matches('(').strip_prefix("UTC").or(name.trim_start_matches('(').strip_prefix("GMT"))?;
-    let (hours, minutes) = (offset.get(..3)?.parse::<i32>().ok()?, offset.get(4..6).and_then(|it| it.parse().ok()));
+    let hours = offset.get(..3)?.parse::<i32>().ok()?;
+    let minutes = offset.get(4..6).and_then(|it| it.parse().ok());
     let seconds = hours * 3600 + hours.signum() * minutes.unwrap_or(0_i32) * 60;
     Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
 }
@@ -183,7 +184,8 @@ impl Series {
         header: &CalendarHeader,
         horizon: Date,
     ) -> Result<Self, Fault> {
-        let (mut starts, mut is_exhausted) = (BTreeSet::from([first.clock]), false);
+        let mut starts = BTreeSet::from([first.clock]);
+        let mut is_exhausted = false;
         if let Some(rule) = event.get("RRULE") {
             let rule = RecurrenceRule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
             is_exhausted = rule.add_starts(&mut starts, horizon);
@@ -222,7 +224,9 @@ impl RecurrenceRule {
     fn read(text: &str, first: &EventTime, header: &CalendarHeader) -> Option<Self> {
         // The library slices weekday names at fixed byte offsets, and panics inside a multi-byte character.
         let text = text.is_ascii().then(|| text.to_ascii_uppercase())?;
-        let (mut kept, mut count, mut until) = (Vec::new(), STEPS_MAX, DateTime::MAX);
+        let mut kept = Vec::new();
+        let mut count = STEPS_MAX;
+        let mut until = DateTime::MAX;
         for part in text.split(';').filter(|part| !part.is_empty()) {
             match part.split_once('=')? {
                 ("COUNT", number) => count = count.min(number.parse().ok()?),

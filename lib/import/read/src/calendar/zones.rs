@@ -69,7 +69,8 @@ impl Observance {
         let day = part("BYDAY=").filter(|_| part("UNTIL=").is_none())?;
         let (week, weekday) = day.split_at_checked(day.len().checked_sub(2)?)?;
         let week = if week == "-1" { 5 } else { week.parse::<u8>().ok()? };
-        let (month, weekday) = (part("BYMONTH=")?.parse::<u8>().ok()?, WEEKDAYS.iter().position(|it| *it == weekday)?);
+        let month = part("BYMONTH=")?.parse::<u8>().ok()?;
+        let weekday = WEEKDAYS.iter().position(|it| *it == weekday)?;
         Some(format!("M{month}.{week}.{weekday}/{}:{}", self.start.get(9..11)?, self.start.get(11..13)?))
     }
 }

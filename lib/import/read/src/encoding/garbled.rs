@@ -26,7 +26,9 @@ const WRONG_GAIN_MIN: i8 = 3;
 
 /// Returns the first line that shows the text to be garbled, or `None` if it is not.
 pub(crate) fn first_garbled_line(mut text: Utf8Reader<impl Read>) -> io::Result<Option<u32>> {
-    let (mut tally, mut piece, mut line) = (AccentTally::default(), Vec::new(), 1_u32);
+    let mut tally = AccentTally::default();
+    let mut piece = Vec::new();
+    let mut line = 1_u32;
     while (&mut text).take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut piece)? > 0 {
         tally.is_unicode = [UTF_8, UTF_16LE, UTF_16BE].contains(&text.encoding());
         for part in String::from_utf8_lossy(piece.strip_suffix(b"\r\n").unwrap_or(&piece)).split('\r') {

@@ -33,7 +33,8 @@ impl CodePage {
 
     /// Rates the byte at `at`, from 0 for a usual character to 4 for an impossible one.
     pub(crate) fn rate(self, line: &[u8], at: usize) -> i8 {
-        let (before, after) = (&line[..at], &line[at + 1..]);
+        let before = &line[..at];
+        let after = &line[at + 1..];
         let decode = |byte: Option<&u8>| byte.map_or('\n', |byte| self.decode(*byte));
         let context = Neighbours { before, after, previous: decode(before.last()), next: decode(after.first()) };
         match self.decode(line[at]) {
@@ -169,7 +170,8 @@ impl Neighbours<'_> {
         let letters = |bytes: &mut dyn Iterator<Item = &u8>| -> Vec<u8> {
             bytes.take(WORD_BYTES_MAX).take_while(|it| it.is_ascii_alphabetic()).map(u8::to_ascii_lowercase).collect()
         };
-        let (mut head, tail) = (letters(&mut self.before.iter().rev()), letters(&mut self.after.iter()));
+        let mut head = letters(&mut self.before.iter().rev());
+        let tail = letters(&mut self.after.iter());
         head.reverse();
         let word = String::from_utf8_lossy(&[&head[..], b"_", &tail, b"."].concat()).into_owned();
         let marks = "k w y sch sj bj j_ ll nn tt ff tz hl hn hr rg. m. n. t. d. h.";

@@ -133,7 +133,8 @@ impl Export {
             self.parts.get(part as usize)
         {
             let mut sink = |_, entry: ExportEntry| entry.affected_patients.into_iter().try_for_each(&mut *visit);
-            let (meter, limits) = (ReadMeter::silent(), &self.limits);
+            let meter = ReadMeter::silent();
+            let limits = &self.limits;
             let text = Opener { limits, meter: &meter }.text(source);
             let _ = text.and_then(|mut text| self.fhir.read(part, *standard, &mut text, &mut sink));
         }
@@ -160,7 +161,8 @@ impl Export {
         let failed = |fault| PartInterrupted { part, fault };
         let source =
             self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(failed(Fault::NoFile))?;
-        let (meter, mut line) = (ReadMeter::silent(), Vec::new());
+        let meter = ReadMeter::silent();
+        let mut line = Vec::new();
         let mut text =
             Opener { limits: &self.limits, meter: &meter }.text(source).map_err(|_| failed(Fault::Changed))?;
         for number in 1.. {

@@ -150,7 +150,8 @@ impl PartCollector<'_> {
         let Some(source) = &file.source else {
             return false;
         };
-        let (part, mut outline) = (self.next_index(), outline(&file.address.name, Format::Fhir, ReadStatus::Read));
+        let part = self.next_index();
+        let mut outline = outline(&file.address.name, Format::Fhir, ReadStatus::Read);
         let mut first_fault = None;
         let mut count = |phase: Phase, entry: ExportEntry| {
             if let Err(problem) = entry.item {

@@ -290,7 +290,9 @@ fn is_year(digits: &str) -> bool {
 fn is_short_date(digits: &str) -> bool {
     let within = |field: &str, last: u8| field.parse().is_ok_and(|value: u8| (1..=last).contains(&value));
     digits.len() == 6 && {
-        let (first, middle, last) = (&digits[..2], &digits[2..4], &digits[4..]);
+        let first = &digits[..2];
+        let middle = &digits[2..4];
+        let last = &digits[4..];
         let is_month = (is_year(&digits[..4]) && within(last, 12)) || (within(first, 12) && is_year(&digits[2..]));
         is_month || (within(middle, 12) && within(first, 31) && within(last, 31))
     }

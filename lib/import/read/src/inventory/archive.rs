@@ -107,7 +107,8 @@ impl ZipMember {
 pub(super) fn gunzip(packed: &ByteSource, bytes_left: &mut u64, limits: &ExportLimits) -> Result<ByteSource, Fault> {
     let allowed = limits.expanded_bytes_allowed(packed.bytes()).min(*bytes_left);
     let mut unpacked = MultiGzDecoder::new(CountingReader { inner: packed.stream().map_err(fault_of)?, bytes: 0 });
-    let (mut buffer, mut bytes) = (vec![0; 64 << 10], 0);
+    let mut buffer = vec![0; 64 << 10];
+    let mut bytes = 0;
     loop {
         let more = unpacked.read(&mut buffer).map_err(fault_of)? as u64;
         if more == 0 {

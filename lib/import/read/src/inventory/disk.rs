@@ -108,7 +108,8 @@ impl<'a> Inventory<'a> {
         }
         self.count_one()?;
         for child in children {
-            let (path, address) = (path.join(&child), address.join(&child.to_string_lossy()));
+            let path = path.join(&child);
+            let address = address.join(&child.to_string_lossy());
             match path.symlink_metadata() {
                 Ok(metadata) => self.visit(&path, address, &metadata, depth + 1, on_read)?,
                 Err(_) => {

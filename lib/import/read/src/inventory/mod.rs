@@ -92,7 +92,8 @@ impl<'a> Inventory<'a> {
     pub(crate) fn from_upload(name: &str, file: File, limits: &'a ExportLimits) -> Result<Self, OpenError> {
         let name = name.rsplit(['/', '\\']).find(|last| !last.is_empty()).unwrap_or("upload");
         let metadata = file.metadata().map_err(|source| OpenError::Path { path: name.into(), source })?;
-        let (stamp, mut inventory) = (FileStamp::from_metadata(&metadata), Self::new(limits));
+        let stamp = FileStamp::from_metadata(&metadata);
+        let mut inventory = Self::new(limits);
         let address = FileAddress { path: format!("/{name}"), root_at: 1, name: name.to_owned() };
         inventory.add_outermost(address, ByteSource::Open(FileWindow::from_file(file, stamp)), &stamp)?;
         Ok(inventory)

@@ -151,7 +151,8 @@ impl ByteSource {
 
     fn write_to(&self, out: &mut dyn io::Write) -> io::Result<u64> {
         let Self::Member { archive, entry, .. } = self else { return io::copy(&mut self.stream()?, out) };
-        let (mut archive, entry) = (archive.window()?, &**entry);
+        let mut archive = archive.window()?;
+        let entry = &**entry;
         let member = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(from_zip)?;
         io::copy(&mut VerifyingReader::new(member, entry), out)
     }
@@ -220,7 +221,8 @@ impl FileWindow {
 impl Read for FileWindow {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let wanted = self.bytes.saturating_sub(self.position).min(buffer.len() as u64) as usize;
-        let (buffer, offset) = (&mut buffer[..wanted], self.start + self.position.min(self.bytes));
+        let buffer = &mut buffer[..wanted];
+        let offset = self.start + self.position.min(self.bytes);
         match &self.backing {
             Backing::Memory(memory) => buffer.copy_from_slice(&memory[offset as usize..][..wanted]),
             Backing::File(file, stamp) => {

@@ -74,7 +74,8 @@ impl Header {
 
     fn read_elements(&mut self, elements: &mut dyn Read) -> io::Result<()> {
         let mut start = read_array(elements)?;
-        let (syntax, mut depth) = (Syntax::detect(&start), 0_u32);
+        let syntax = Syntax::detect(&start);
+        let mut depth = 0_u32;
         loop {
             let (tag, bytes) = syntax.read_element(start, elements)?;
             if DELIMITERS.contains(&tag) {

@@ -50,7 +50,8 @@ pub(crate) fn open(source: &ByteSource) -> Result<(FileType, AttachmentContent),
 
 fn read(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
     let window = source.window()?;
-    let (bytes, head) = (window.length(), ByteSource::Open(window.clone()).head(recognise::SAMPLE_BYTES)?);
+    let bytes = window.length();
+    let head = ByteSource::Open(window.clone()).head(recognise::SAMPLE_BYTES)?;
     let shape = recognise::detect_type(&head, bytes);
     let (taken_at, patient) = match shape {
         FileType::Image => (exif::taken_at(&window), None),
@@ -78,7 +79,8 @@ fn read(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
 }
 
 fn digest(mut window: FileWindow) -> io::Result<[u8; 32]> {
-    let (mut digest, mut buffer) = (Sha256::new(), vec![0; window.length().min(256 << 10) as usize]);
+    let mut digest = Sha256::new();
+    let mut buffer = vec![0; window.length().min(256 << 10) as usize];
     loop {
         match window.read(&mut buffer)? {
             0 => return Ok(digest.finalize().into()),

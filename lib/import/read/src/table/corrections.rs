@@ -239,7 +239,8 @@ impl Corrections {
 /// Whether a section name matches a part by its path, file, workbook or sheet. A `*` in the name matches any number.
 fn names_part(name: &str, part_name: &str) -> bool {
     let spelled = if name.contains('*') { values::name_pattern } else { str::to_lowercase };
-    let (name, part) = (spelled(&name.replace('\\', "/")), spelled(part_name));
+    let name = spelled(&name.replace('\\', "/"));
+    let part = spelled(part_name);
     let ends_so =
         |path: &str| path.strip_suffix(&name).is_some_and(|rest| rest.is_empty() || rest.ends_with(['/', '#']));
     ends_so(&part) || part.rsplit_once('#').is_some_and(|(workbook, _)| ends_so(workbook))

@@ -126,7 +126,8 @@ impl Table {
             TableKind::Records => Phase::Records,
             TableKind::Files => Phase::Images,
         };
-        let (mut visitors, mut attached) = (entries::people::SeenPatients::default(), HashMap::new());
+        let mut visitors = entries::people::SeenPatients::default();
+        let mut attached = HashMap::new();
         self.for_each_row(rows, &mut |row| {
             let place = ExportPosition { part, line: row.line };
             entries::files::claim(self, &row, files);
@@ -163,7 +164,8 @@ impl Table {
         visit: &mut dyn FnMut(PatientRef) -> ControlFlow<()>,
     ) -> io::Result<()> {
         self.for_each_row(rows, &mut |row| {
-            let (place, row) = (ExportPosition { part: 0, line: row.line }, Row { fault: None, ..row });
+            let place = ExportPosition { part: 0, line: row.line };
+            let row = Row { fault: None, ..row };
             let fields = is_wanted(row.line).then(|| RowFields::new(self, &row, place, &|_| Err(Fault::NoFile)).ok());
             let who = fields.flatten().and_then(|mut fields| fields.take_patient_ref().ok()?);
             who.map_or(ControlFlow::Continue(()), &mut *visit)

@@ -35,8 +35,9 @@ impl TableSurvey {
 
 /// Reads the first rows, and then all rows. `name` is the name in the part's outline.
 pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> io::Result<TableSurvey> {
-    let (defers_questions, corrections, origin) =
-        (corrections.defers_questions, corrections.section_for(name), rows.origin());
+    let defers_questions = corrections.defers_questions;
+    let corrections = corrections.section_for(name);
+    let origin = rows.origin();
     let mut first = first_rows(rows)?;
     let garbled = rows.garbled_line()?;
     let is_hidden = matches!(origin, RowOrigin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
@@ -212,11 +213,13 @@ fn check_rows(
     rows: &mut dyn RowSource,
     questions: &mut TableQuestions,
 ) -> io::Result<Option<(Problem, u32)>> {
-    let (mut conventions, mut columns) =
-        (ColumnConventions::default(), vec![ColumnStats::default(); table.headings.len()]);
+    let mut conventions = ColumnConventions::default();
+    let mut columns = vec![ColumnStats::default(); table.headings.len()];
     let mut proofs = vec![DateOrderEvidence::default(); table.headings.len()];
-    let (mut width, mut second_header) = (table.headings.len(), None);
-    let (mut numbering, mut open_line) = (Numbering::default(), None);
+    let mut width = table.headings.len();
+    let mut second_header = None;
+    let mut numbering = Numbering::default();
+    let mut open_line = None;
     table.for_each_row(rows, &mut |row| {
         if table.kind == TableKind::Patients {
             numbering.add(table, &row);

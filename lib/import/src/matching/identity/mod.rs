@@ -97,7 +97,8 @@ impl PersonIdentity<'static> {
         if !social.is_empty() {
             names = format!("{names}\n{}", names::normalize(social));
         }
-        let (cpf, birth) = (cpf.parse().unwrap_or(0), birth_date.replace('-', "").parse().unwrap_or(0));
+        let cpf = cpf.parse().unwrap_or(0);
+        let birth = birth_date.replace('-', "").parse().unwrap_or(0);
         Self { names: names.into(), numbers: PersonNumbers { cpf, birth, phones } }
     }
 
@@ -134,7 +135,8 @@ impl PersonIdentity<'_> {
         let PersonNumbers { cpf, birth, .. } = self.numbers;
         let birth_date =
             (birth != 0).then(|| format!("{:04}-{:02}-{:02}", birth / 10_000, birth / 100 % 100, birth % 100));
-        let (name, cpf) = (self.name().to_uppercase(), (cpf != 0).then(|| format!("{cpf:011}")));
+        let name = self.name().to_uppercase();
+        let cpf = (cpf != 0).then(|| format!("{cpf:011}"));
         PersonDetails {
             name,
             birth_date: birth_date.unwrap_or_default(),
@@ -183,7 +185,8 @@ pub(super) enum ReferenceSupport {
 }
 
 pub(super) fn weigh_reference(reference: &PersonIdentity<'_>, holder: &PersonIdentity<'_>) -> ReferenceSupport {
-    let (evidence, says) = (reference.compare(holder), reference.numbers);
+    let evidence = reference.compare(holder);
+    let says = reference.numbers;
     let says_more = (says.birth != 0 && evidence.birth.is_none()) || (says.cpf != 0 && evidence.cpf.is_none());
     match evidence.name {
         _ if evidence.contradicts() => ReferenceSupport::Against,
@@ -285,7 +288,8 @@ pub(super) enum IdentityMatch {
 
 /// Compares two patients with the same id. They match if nothing disagrees, and the birth date or the CPF confirms the name.
 pub(super) fn compare_same_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
-    let (evidence, has_first_name) = (ours.compare(theirs), ours.shares_first_name(theirs));
+    let evidence = ours.compare(theirs);
+    let has_first_name = ours.shares_first_name(theirs);
     let [birth, cpf] = [evidence.birth, evidence.cpf].map(|it| it == Some(true));
     if evidence.birth != Some(false) && evidence.cpf != Some(false) {
         let is_renamed = has_first_name && !names::may_be_twins(ours.name(), theirs.name());
@@ -359,7 +363,8 @@ pub enum SharedKey {
 
 /// Whether an import would take the two for one person without asking anybody.
 pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: SharedKey) -> bool {
-    let (ours, theirs) = (PersonIdentity::from_values(sent), PersonIdentity::from_stored(stored));
+    let ours = PersonIdentity::from_values(sent);
+    let theirs = PersonIdentity::from_stored(stored);
     let is_repeated = ours.name() == theirs.name() && ours.numbers.birth == 0 && is_correction(&ours, &theirs);
     match key {
         SharedKey::Cpf => compare_same_cpf(&ours, &theirs) == IdentityMatch::Same,
@@ -369,7 +374,8 @@ pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: Shared
 
 /// Whether `sent` is another person, not a correction of `stored`: the name differs, and so does the birth date or the CPF.
 pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
-    let (ours, theirs) = (PersonIdentity::from_values(sent), PersonIdentity::from_stored(stored));
+    let ours = PersonIdentity::from_values(sent);
+    let theirs = PersonIdentity::from_stored(stored);
     let evidence = ours.compare(&theirs);
     evidence.name == Some(NameLikeness::Differs)
         && [evidence.birth, evidence.cpf].contains(&Some(false))

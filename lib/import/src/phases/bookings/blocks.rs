@@ -30,7 +30,9 @@ pub(crate) struct PendingBlock {
 
 impl PendingBlock {
     pub(crate) fn new(place: ExportPosition, (unit, resource): (Id, Id), block: v1::Block, is_cancelled: bool) -> Self {
-        let (kind, id, start_ms) = (v1::ItemKind::Block.into(), block.id.clone(), block.start_ms);
+        let kind = v1::ItemKind::Block.into();
+        let id = block.id.clone();
+        let start_ms = block.start_ms;
         let query = v1::ItemQuery { kind, id, unit_id: unit.to_wire(), block: Some(block), ..Default::default() };
         Self { place, resource, is_cancelled, start_ms, query }
     }
@@ -82,8 +84,8 @@ impl ImportRun<'_> {
         let findings = client.compare(blocks.iter().map(|block| block.query.clone()).collect()).await?;
         let jobs = blocks.iter().zip(findings).map(|(block, finding)| write(client, block, finding).boxed());
         for (block, outcome) in blocks.iter().zip(concurrently(jobs.collect(), crate::CONCURRENCY).await) {
-            let (reasons, reason) =
-                (&mut self.ledger.report.block_reasons, block.query.block.as_ref().map(|it| &it.reason));
+            let reasons = &mut self.ledger.report.block_reasons;
+            let reason = block.query.block.as_ref().map(|it| &it.reason);
             let is_listed = matches!(outcome, Ok(ItemChange::New)) && reasons.len() < crate::ISSUES_MAX;
             reasons
                 .extend(reason.filter(|reason| is_listed && !reason.is_empty() && !reasons.contains(reason)).cloned());

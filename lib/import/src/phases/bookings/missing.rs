@@ -49,7 +49,8 @@ impl ImportRun<'_> {
         let (client, coverage) = (self.client, &self.coverage);
         let has_unread_rows = coverage.has_unread_rows || self.history.has_cut_rows();
         for unit in &coverage.units {
-            let (of, from_ms) = (Some(Of::UnitId(unit.to_wire())), unix_ms(SystemTime::now()));
+            let of = Some(Of::UnitId(unit.to_wire()));
+            let from_ms = unix_ms(SystemTime::now());
             let request =
                 v1::ListAppointmentsRequest { read: Some(client.read), of, from_ms, to_ms: TIME_MS_MAX, page: None };
             let is_absent = |booking: &v1::Appointment| {
@@ -97,7 +98,8 @@ impl ImportRun<'_> {
 
     /// Returns the first file of the agenda, if this import can tell which bookings have vanished.
     fn place_of_whole_agenda(&self) -> Option<ExportPosition> {
-        let (options, outlines) = (&self.client.options, self.export.outlines());
+        let options = &self.client.options;
+        let outlines = self.export.outlines();
         let may_be_agenda = |kind: Option<TableKind>| kind == Some(TableKind::Agenda);
         let is_partial = self.export.has_refused_rows()
             || outlines.iter().any(|it| {

@@ -70,7 +70,8 @@ impl BookingPhase {
         let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
         let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
         if self.mentioned.insert(short_digest(&[patient.name.as_bytes(), patient.phone.as_bytes(), &document])) {
-            let (id, kind) = (String::new(), "AllergyIntolerance".to_owned());
+            let id = String::new();
+            let kind = "AllergyIntolerance".to_owned();
             let record = plantao_import_read::Record {
                 id,
                 patient,
@@ -186,7 +187,8 @@ impl ImportRun<'_> {
             labels.into_iter().map(|(at, label)| (at, self.labels.item_id(LabelKind::Appointment, &label))).collect();
         let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
         for ((at, id), finding) in ids.iter().zip(self.client.compare(queries.collect()).await?) {
-            let (one, start_ms) = (&mut candidates[*at], finding.slot.map(|slot| slot.start_ms));
+            let one = &mut candidates[*at];
+            let start_ms = finding.slot.map(|slot| slot.start_ms);
             let wanted = one.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
             if finding.patient_id == one.chart.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
                 one.id = *id;

@@ -59,7 +59,8 @@ impl Occupancy {
     }
 
     pub(super) fn occupy(&mut self, one: &BookingItem) {
-        let (booking, slot) = (one.booking(), one.slot());
+        let booking = one.booking();
+        let slot = one.slot();
         if one.needs_slot() {
             for id in [&slot.practitioner_id, &slot.room_id, &booking.patient_id] {
                 let end = self.occupied.entry((resource(id), minute(slot.start_ms))).or_default();
@@ -87,7 +88,8 @@ impl Occupancy {
     }
 
     fn is_held(&self, id: &[u8], slot: &v1::Slot) -> bool {
-        let (id, start) = (resource(id), minute(slot.start_ms));
+        let id = resource(id);
+        let start = minute(slot.start_ms);
         let earliest = start.saturating_sub((LENGTH_MS_MAX / MINUTE_MS) as u32);
         self.occupied.range((id, earliest)..(id, minute(slot.end_ms))).any(|(_, end)| *end > start)
     }

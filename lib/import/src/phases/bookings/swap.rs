@@ -44,7 +44,8 @@ fn independent_groups(cycles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
     let order: Vec<Bytes> = cycles.iter().map(|one| one.finding.id.clone()).collect();
     let mut rest: HashMap<Bytes, BookingItem> = cycles.into_iter().map(|one| (one.finding.id.clone(), one)).collect();
     let group_from = |first: Bytes| {
-        let (mut group, mut next) = (Vec::new(), vec![first]);
+        let mut group = Vec::new();
+        let mut next = vec![first];
         while let Some(id) = next.pop() {
             group.extend(rest.remove(&id));
             next.extend(neighbours.remove(&id).unwrap_or_default());
@@ -59,7 +60,8 @@ fn writes_of(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
     let put = |one: &BookingItem, seen_version, booking, document| {
-        let (appointment_id, booking) = (one.finding.id.clone(), Some(booking));
+        let appointment_id = one.finding.id.clone();
+        let booking = Some(booking);
         let request = v1::PutAppointmentRequest {
             appointment_id,
             seen_version,

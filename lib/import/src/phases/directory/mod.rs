@@ -124,7 +124,9 @@ impl ImportRun<'_> {
     }
 
     async fn list_directory(&mut self) -> Result<(), Error> {
-        let (cluster, read, directory) = (&self.client.cluster, Some(self.client.read), &mut self.directory);
+        let cluster = &self.client.cluster;
+        let read = Some(self.client.read);
+        let directory = &mut self.directory;
         let id = crate::client::id_from;
         let mut page = v1::Page::default();
         loop {
@@ -230,7 +232,8 @@ impl ImportRun<'_> {
                 return named.map(|(_, change)| change);
             }
         };
-        let (shared, own) = (id_of(LabelKind::Practitioner, &text), self.practitioner_id(&text));
+        let shared = id_of(LabelKind::Practitioner, &text);
+        let own = self.practitioner_id(&text);
         // A professional who got a separate id in an earlier import keeps it when the name is corrected.
         let is_displaced = self.directory.practitioners.get(&own).is_some_and(|listed| !listed.is_other_person(&name));
         let id = if is_displaced { own } else { shared };
@@ -285,7 +288,8 @@ impl ImportRun<'_> {
     }
 
     async fn room(&mut self, place: ExportPosition, room: Room) -> ItemOutcome {
-        let (id, unit) = (id_of(LabelKind::Room, &room.id), self.unit_of(place, room.unit.as_ref())?);
+        let id = id_of(LabelKind::Room, &room.id);
+        let unit = self.unit_of(place, room.unit.as_ref())?;
         self.directory.note_if_foreign(&room, unit);
         self.import_entry(
             place,
@@ -342,7 +346,8 @@ impl ImportRun<'_> {
             return Err(Fault::MayNotRegisterPlaces.into());
         }
         let DirectoryEntry { label, name, document, .. } = listed.clone();
-        let (wire, unit_id) = (id.to_wire(), listed.unit.to_wire());
+        let wire = id.to_wire();
+        let unit_id = listed.unit.to_wire();
         let outcome = match kind {
             EntryKind::Practitioner => {
                 let practitioner = v1::Practitioner { id: wire, unit_id, name, label, document, ..Default::default() };

@@ -47,7 +47,8 @@ impl Directory {
 
     /// The professional or room with this number in the source, else with this name. A professional may work in any unit.
     fn find(&self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Result<Option<Id>, Fault> {
-        let (name, is_person) = (bare_name(name), kind == EntryKind::Practitioner);
+        let name = bare_name(name);
+        let is_person = kind == EntryKind::Practitioner;
         let all = if is_person { &self.practitioners } else { &self.rooms };
         let has_name =
             |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| bare_name(known) == name);

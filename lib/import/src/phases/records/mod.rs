@@ -58,7 +58,8 @@ fn parts(item: &Item) -> Option<(&String, &PatientRef, &Bytes)> {
 
 impl ImportRun<'_> {
     pub(crate) async fn import_records(&mut self) -> Result<(), HaltReason> {
-        let (mut batches, mut waiting) = (self.begin_phase(Phase::Records), Vec::new());
+        let mut batches = self.begin_phase(Phase::Records);
+        let mut waiting = Vec::new();
         while let Some(items) = self.next_with_doubts(&mut batches).await? {
             waiting.extend(self.write_entry_batch(items).await?);
             if waiting.len() >= WAITING_MAX {
@@ -102,8 +103,8 @@ impl ImportRun<'_> {
                 continue;
             };
             let request = v1::AddRecordRequest { document, ..request.clone() };
-            let (sha256, nameless) =
-                (sha256(&request.document), one.query.nameless.as_ref().map(|_| nameless(&request)));
+            let sha256 = sha256(&request.document);
+            let nameless = one.query.nameless.as_ref().map(|_| nameless(&request));
             let query = v1::ItemQuery { id: one.id.to_wire(), sha256, nameless, ..one.query.clone() };
             queries.extend([query.clone(), v1::ItemQuery { id: one.second_query().id, ..query.clone() }]);
             asked.push((one, query, request.document));
@@ -172,7 +173,8 @@ impl ImportRun<'_> {
     }
 
     async fn write_entries(&mut self, identified: Vec<IdentifiedItem<ChartItem>>) -> Result<(), HaltReason> {
-        let (client, mut certain) = (self.client, Vec::new());
+        let client = self.client;
+        let mut certain = Vec::new();
         for one in identified {
             if !self.hold_if_needed(&one)? {
                 certain.push(one);
@@ -344,7 +346,8 @@ impl ImportRun<'_> {
                 if !has_own_id && (is_row || doubt.is_some()) {
                     query.nameless = Some(nameless(&request));
                 }
-                let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));
+                let is_entered_in_error = record.is_entered_in_error;
+                let may_be_cut = self.ledger.is_open_line(place);
                 (
                     TallyKind::Record,
                     id,
@@ -359,7 +362,8 @@ impl ImportRun<'_> {
             }
             _ => return None,
         };
-        let (digest, item) = (short_digest(&[&query.sha256]), ChartItem { chart, doubt, content, legacy_document });
+        let digest = short_digest(&[&query.sha256]);
+        let item = ChartItem { chart, doubt, content, legacy_document };
         Some(Candidate {
             place,
             kind,

@@ -59,8 +59,9 @@ impl RecordWrite<'_> {
             self.set_withdrawn(false).await?;
         }
         if !finding.is_same {
-            let (record_id, reason, document) =
-                (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document.clone());
+            let record_id = finding.id.clone();
+            let reason = REASON_CORRECTED.to_owned();
+            let document = self.request.document.clone();
             let request =
                 v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document, authored_ms: None };
             self.client.write_batched(Write::AmendRecord(request)).await?;
@@ -69,7 +70,8 @@ impl RecordWrite<'_> {
     }
 
     async fn read_stored(&self) -> Result<Bytes, ItemError> {
-        let (read, record_id) = (Some(self.client.read), self.finding.id.clone());
+        let read = Some(self.client.read);
+        let record_id = self.finding.id.clone();
         let request = v1::GetRecordRequest { read, record_id, version: 0 };
         Ok(self.client.call_cluster(self.client.cluster.get_record(request)).await?.document)
     }

@@ -105,7 +105,9 @@ impl S3Api {
         let credential = self.credentials.get_credential().await?;
         AwsAuthorizer::new(&credential, "s3", &self.region).try_authorize(&mut request, None)?;
         let response = self.client.execute(request).await?;
-        let (status, mut pieces, mut answer) = (response.status(), response.into_body().bytes_stream(), Vec::new());
+        let status = response.status();
+        let mut pieces = response.into_body().bytes_stream();
+        let mut answer = Vec::new();
         while let Some(piece) = pieces.try_next().await? {
             answer.extend_from_slice(&piece);
             if answer.len() > ANSWER_BYTES_MAX {

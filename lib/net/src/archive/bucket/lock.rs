@@ -81,7 +81,8 @@ impl Bucket {
         {
             chunks.truncate(due);
         }
-        let (mut low, mut high) = (0, chunks.len());
+        let mut low = 0;
+        let mut high = chunks.len();
         while low < high {
             let middle = low.midpoint(high);
             if self.is_locked(&chunks[middle], goal_ms).await? { low = middle + 1 } else { high = middle }

@@ -158,7 +158,8 @@ impl Backend for Bucket {
         {
             return Ok(found);
         }
-        let (mut found, mut objects) = (BTreeMap::new(), self.store.list(Some(&self.key(folder)?)));
+        let mut found = BTreeMap::new();
+        let mut objects = self.store.list(Some(&self.key(folder)?));
         while let Some(object) = objects.try_next().await.map_err(|error| self.failed(folder, error))? {
             if let Some(path) = object.location.as_ref().strip_prefix(&self.prefix) {
                 let written_ms = object.last_modified.timestamp_millis();

@@ -147,7 +147,8 @@ impl Bucket {
 
     /// All versions of the files whose paths begin with `start`.
     pub(super) async fn list_versions(&self, start: &str) -> Result<BTreeMap<String, ObjectVersions>, CallError> {
-        let (prefix, mut found) = (format!("{}{start}", self.prefix), BTreeMap::new());
+        let prefix = format!("{}{start}", self.prefix);
+        let mut found = BTreeMap::new();
         let mut after = [String::new(), String::new()];
         for _ in 0..PAGES_MAX {
             let mut query = vec![("versions", ""), ("prefix", prefix.as_str())];

@@ -60,7 +60,8 @@ impl ErasureList {
 
     /// Returns the text that the signature covers.
     pub fn signed_text(&self) -> String {
-        let (Self { cluster_id, cluster_key, .. }, until) = (self, format_rfc3339(self.until_ms).unwrap_or_default());
+        let Self { cluster_id, cluster_key, .. } = self;
+        let until = format_rfc3339(self.until_ms).unwrap_or_default();
         let head = format!("{FIRST_LINE}\n# network-id {cluster_id}\n# network-key {cluster_key}\n# until {until}\n");
         self.keys.iter().fold(head, |text, key| text + &key.line())
     }

@@ -57,7 +57,8 @@ impl FileName {
     /// again, with other bytes.
     pub fn path(&self, digest: &Digest) -> String {
         let Self { kind, first, last, time_ms, part } = self;
-        let (folder, digest) = (kind.folder(), HEXLOWER.encode(&digest[..4]));
+        let folder = kind.folder();
+        let digest = HEXLOWER.encode(&digest[..4]);
         format!("{folder}/{}-{first:012}-{last:012}-{part:05}-{digest}.plt", compact_time(*time_ms))
     }
 

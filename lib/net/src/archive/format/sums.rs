@@ -32,7 +32,8 @@ pub(crate) struct ChecksumEntry<'a> {
 
 /// The files of a list; `None` if a line is malformed.
 pub(crate) fn parse(list: &[u8]) -> Option<Vec<ChecksumEntry<'_>>> {
-    let (mut files, mut bytes) = (Vec::new(), None);
+    let mut files = Vec::new();
+    let mut bytes = None;
     for line in std::str::from_utf8(list).ok()?.lines() {
         if line.starts_with('#') {
             bytes = line.strip_prefix(LENGTH).and_then(|digits| digits.parse().ok());

@@ -159,7 +159,8 @@ impl Timelines {
         });
         let mut all: Vec<Timeline> = Vec::new();
         for catalog in catalogs {
-            let (head, named) = (&catalog.head, catalog.head.timeline());
+            let head = &catalog.head;
+            let named = catalog.head.timeline();
             let belongs = |timeline: &&mut Timeline| match named {
                 Some(id) => timeline.id == id,
                 None => timeline.incarnation() == head.incarnation && !timeline.contradicts(&catalog),

@@ -32,7 +32,8 @@ pub fn last(count: usize) -> Vec<String> {
 
 /// Loads the lines that the previous run saved, and puts them before the lines of this run.
 pub fn load(directory: &Path) {
-    let (path, mut bytes) = (directory.join(FILE), Vec::new());
+    let path = directory.join(FILE);
+    let mut bytes = Vec::new();
     let _ =
         File::open(&path).and_then(|file| file.take((LINES_MAX * (LINE_BYTES_MAX + 1)) as u64).read_to_end(&mut bytes));
     // The file is deleted, so that after a power cut its lines do not look like the latest lines.
@@ -45,7 +46,8 @@ pub fn load(directory: &Path) {
 
 /// Saves the lines for the next run, and ignores disk errors.
 pub fn save(directory: &Path) {
-    let (path, (done, waiting)) = (directory.join(FILE), mpsc::channel());
+    let path = directory.join(FILE);
+    let (done, waiting) = mpsc::channel();
     let write = move || -> io::Result<()> {
         let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
         file.write_all(last(LINES_MAX).join("\n").as_bytes())

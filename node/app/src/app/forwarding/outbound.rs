@@ -40,8 +40,10 @@ pub(in crate::app) async fn find_target(
         let status = consensus.status();
         let others = status.members.iter().filter(|member| member.id != local_identity.node && member.member.keyed);
         let asked = others.map(|member| {
-            let (id, address) = (member.id, member.member.peer_address.clone());
-            let (channels, time_max) = (channels.clone(), ANSWER_TIME_MAX + consensus.round_trips().to_peer(id) * 2);
+            let id = member.id;
+            let address = member.member.peer_address.clone();
+            let channels = channels.clone();
+            let time_max = ANSWER_TIME_MAX + consensus.round_trips().to_peer(id) * 2;
             async move {
                 let serves = timeout(time_max, serves(id, &address, local_identity, &channels)).await;
                 serves.unwrap_or(false).then_some((id, address))

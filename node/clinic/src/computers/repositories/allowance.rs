@@ -32,7 +32,8 @@ pub(super) struct Allowances(Mutex<BTreeMap<(ComputerId, RequestKind), Instant>>
 impl Allowances {
     /// Uses up one request of the allowance. Returns `false` if none is left.
     pub(super) fn try_take(&self, computer: ComputerId, kind: RequestKind, now: Instant) -> bool {
-        let ((burst, each), mut all) = (kind.rate(), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (burst, each) = kind.rate();
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, whole_at| *whole_at > now);
         let whole_at = all.entry((computer, kind)).or_insert(now);
         let is_left = *whole_at - now + each <= each * burst;

@@ -209,7 +209,8 @@ impl Repositories {
 
     /// Reads and decrypts one chunk of a file. A small file is stored in its row, and counts as one chunk.
     async fn read_chunk(&self, computer: &ComputerRow, row: &FileRow, place: u64) -> Result<Bytes, RepositoryError> {
-        let (requests, owner) = (self.requests(), KeyOwner::Unit(computer.unit));
+        let requests = self.requests();
+        let owner = KeyOwner::Unit(computer.unit);
         let key = requests.key_of_owner(owner).await?;
         match &row.content {
             FileContent::Small(frame) => {

@@ -57,7 +57,8 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ReadRepositoryFileRequest>,
     ) -> Result<Response<v1::ReadRepositoryFileResponse>, Status> {
         let message = require_web_app(request)?;
-        let (file, range) = (file(message.file).map_err(to_status)?, (message.offset, message.length));
+        let file = file(message.file).map_err(to_status)?;
+        let range = (message.offset, message.length);
         let (bytes, data) = self.0.read(&access(message.access), file, range).await.map_err(status)?;
         Ok(Response::new(v1::ReadRepositoryFileResponse { bytes, data }))
     }

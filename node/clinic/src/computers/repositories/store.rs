@@ -165,7 +165,8 @@ impl Repositories {
             .filter(|one| receipts.iter().all(|other| other.incarnation == one.incarnation))
             .ok_or(Error::NoStore)?;
 
-        let (upload, node) = (UploadId::from_bytes(random(&*self.images.shared.parts.entropy)), self.images.node());
+        let upload = UploadId::from_bytes(random(&*self.images.shared.parts.entropy));
+        let node = self.images.node();
         let receipt = Receipt { upload, part: 0, node, incarnation, digest: part_digest(upload, 0, &chunks), gc_epoch };
         let placement = placement::choose_nodes_with(
             self.requests().view(),

@@ -49,7 +49,8 @@ pub(crate) fn choose_nodes_with(
     (file, holder): (ImageId, NodeId),
     is_unreachable: impl Fn(&NodeId) -> bool,
 ) -> Result<Vec<NodeId>, ViewFault> {
-    let (mut nodes, holders) = (choose_nodes(view, file, is_unreachable)?, ChunkHolders::read(view)?.0);
+    let mut nodes = choose_nodes(view, file, is_unreachable)?;
+    let holders = ChunkHolders::read(view)?.0;
     if nodes.contains(&holder) || !holders.contains_key(&holder) {
         return Ok(nodes);
     }
@@ -78,8 +79,10 @@ pub(crate) fn complete_placement(
     image: ImageId,
     placement: &[NodeId],
 ) -> Result<Vec<NodeId>, ViewFault> {
-    let (mut further, holders) = (choose_nodes(view, image, |_| false)?, ChunkHolders::read_staying(view)?.0);
-    let (copies, is_off_site) = (further.len(), |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site));
+    let mut further = choose_nodes(view, image, |_| false)?;
+    let holders = ChunkHolders::read_staying(view)?.0;
+    let copies = further.len();
+    let is_off_site = |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site);
     let sites = count_sites_and_media(&holders, further.iter()).0.min(SITES_MIN as usize);
     let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
     if !nodes.iter().any(is_off_site) {

@@ -93,7 +93,8 @@ impl DirectoryRegistration {
     }
 
     async fn register_once(&self) -> Result<(), RegistrationError> {
-        let (view, node) = (self.requests.view(), self.chunks.node());
+        let view = self.requests.view();
+        let node = self.chunks.node();
         if !self.on_disk(|this| Ok(this.is_present())).await? {
             if rows::store(view, node)?.is_none() {
                 // Rows that are being rebuilt may still lack the directory that this node had.
@@ -108,7 +109,8 @@ impl DirectoryRegistration {
         let disk = self
             .on_disk(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
             .await?;
-        let (incarnation, row) = (store.directory().incarnation(), rows::store(view, node)?);
+        let incarnation = store.directory().incarnation();
+        let row = rows::store(view, node)?;
         if row
             .as_ref()
             .is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium)
@@ -148,7 +150,8 @@ impl DirectoryRegistration {
                 self.chunks.open(ChunkStore::new(Arc::new(directory), self.workers))
             }
         };
-        let (directory, before) = (store.directory(), store.directory().incarnation());
+        let directory = store.directory();
+        let before = store.directory().incarnation();
         if (self.chunks.missing_path().is_some() || !directory.is_intact()) && directory.reopen()? != before {
             warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
         }

@@ -22,7 +22,8 @@ pub(super) fn uploads_of_booked_patients(
 ) -> Result<Vec<UploadId>, ViewFault> {
     let [start, end] =
         [-BEFORE_MS, AFTER_MS].map(|ms| ClusterTime::saturating_from_millis(now.millis().saturating_add(ms)));
-    let (own, mut units) = (rows::served_unit(view, node)?, rows::units(view, None, PAGE_ROWS_MAX)?);
+    let own = rows::served_unit(view, node)?;
+    let mut units = rows::units(view, None, PAGE_ROWS_MAX)?;
     units.sort_by_key(|(unit, _)| Some(*unit) != own);
     let (mut seen, mut found) = (BTreeSet::new(), Vec::new());
     for (unit, _) in units {
@@ -42,7 +43,8 @@ pub(super) fn uploads_of_booked_patients(
 }
 
 fn booked_patients(view: &dyn View, unit: UnitId, days: Interval) -> Result<Vec<PatientId>, ViewFault> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     while found.len() < BOOKINGS_MAX {
         let page = rows::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
         found.extend(page.iter().map(|(_, row)| row.patient));

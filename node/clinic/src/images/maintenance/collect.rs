@@ -115,7 +115,8 @@ fn log_failure(done: Result<(), Error>) {
 /// Catches up with the leader, and returns this node's chunk directory and its identity in the rows, if it is registered.
 async fn registered_directory(maintenance: &ChunkMaintenance) -> Result<Option<(StoreRef, ChunkStore)>, Error> {
     maintenance.requests.wait_for_consistency(Consistency::Linearizable).await?;
-    let (registered, store) = (maintenance.chunks.registered_incarnation()?, maintenance.chunks.store().cloned());
+    let registered = maintenance.chunks.registered_incarnation()?;
+    let store = maintenance.chunks.store().cloned();
     let node = maintenance.chunks.node();
     Ok(registered.zip(store).map(|(incarnation, store)| (StoreRef { node, incarnation }, store)))
 }
@@ -128,7 +129,8 @@ fn due_tombstones(
     delete_after: Duration,
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
     let delete_after_ms = i64::try_from(delete_after.as_millis()).unwrap_or(i64::MAX);
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = rows::tombstones(view, after, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok(found) };
@@ -213,7 +215,8 @@ fn find_orphans(
     own_store: StoreRef,
     written_before: ClusterTime,
 ) -> Result<Vec<ChunkEpoch>, ViewFault> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = store.directory().list(after.as_ref(), PAGE_ROWS_MAX);
         let Some(last) = page.last() else { return Ok(found) };

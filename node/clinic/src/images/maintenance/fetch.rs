@@ -86,7 +86,8 @@ impl ChunkMaintenance {
         }
         let holders =
             wanted::candidate_holders(&**self.chunks.state(), self.chunks.node(), id)?.ok_or(FetchError::NotWanted)?;
-        let (now, bandwidth) = (Instant::now(), self.peers.bandwidth());
+        let now = Instant::now();
+        let bandwidth = self.peers.bandwidth();
         let minute = bandwidth.minute();
         let mut usable: Vec<NodeId> = holders.into_iter().filter(|node| !failing.is_backing_off(*node, now)).collect();
         // Unreachable nodes, and nodes whose link has a zero cap at this hour, come last. The sort is stable.

@@ -37,8 +37,10 @@ impl ChunkMaintenance {
     /// # Errors
     /// The node has no chunk directory, or its rows cannot be read.
     pub fn missing_chunks(&self, from: MissingCursor) -> Result<MissingChunks, Error> {
-        let (view, node) = (self.requests.view(), self.chunks.node());
-        let (directory, holders) = (self.chunks.store().ok_or(Error::NoStore)?.directory(), ChunkHolders::read(view)?);
+        let view = self.requests.view();
+        let node = self.chunks.node();
+        let directory = self.chunks.store().ok_or(Error::NoStore)?.directory();
+        let holders = ChunkHolders::read(view)?;
         let mut uploads = Vec::<(UploadId, UploadRow)>::new();
         match from {
             MissingCursor::Booked => {
@@ -50,7 +52,8 @@ impl ChunkMaintenance {
                 uploads = rows::uploads(view, after, PAGE_UPLOADS)?
             }
         }
-        let (mut chunks, mut last) = (Vec::new(), None);
+        let mut chunks = Vec::new();
+        let mut last = None;
         for (id, row) in uploads {
             last = Some(id);
             if !row.is_committed() || row.is_backup() != matches!(from, MissingCursor::Backups(_)) {

@@ -77,7 +77,8 @@ fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<
     let has_off_site = holders.values().any(|holder| holder.off_site);
     let sites_of = |holders: &[&ChunkHolder]| BTreeSet::from_iter(holders.iter().map(|holder| &holder.site)).len();
     let sites = sites_of(&Vec::from_iter(holders.values())).min(SITES_MIN as usize);
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok(found) };

@@ -81,7 +81,9 @@ fn count_files_at_risk(
     let staying = without.filtered(|node| sites.contains_key(node));
     let backlogs = backlogs(view, &staying)?;
 
-    let (mut files_at_risk, mut unverified, mut after) = (FilesAtRisk::default(), UnverifiedCopies::new(), None);
+    let mut files_at_risk = FilesAtRisk::default();
+    let mut unverified = UnverifiedCopies::new();
+    let mut after = None;
     loop {
         let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok((files_at_risk, unverified)) };

@@ -211,7 +211,8 @@ impl Repair {
         }
         let resting = self.backoffs.iter().filter(|(_, (_, until))| now < *until).map(|(of, _)| *of);
         let mut skip: BTreeSet<PartId> = resting.chain(self.parts.keys().copied()).collect();
-        let (state, node) = (Arc::clone(self.maintenance.chunks.state()), self.maintenance.chunks.node());
+        let state = Arc::clone(self.maintenance.chunks.state());
+        let node = self.maintenance.chunks.node();
         let registered = self.registered;
         // Cluster time stands still while it is ahead of the clock, so the grace period would never end.
         let consensus = self.maintenance.requests.consensus();
@@ -254,7 +255,8 @@ impl Repair {
         self.comparing = true;
         self.compare_at = now + self.maintenance.options.compare_interval;
         let Some(store) = self.maintenance.chunks.store().cloned() else { return };
-        let (state, node) = (Arc::clone(self.maintenance.chunks.state()), self.maintenance.chunks.node());
+        let state = Arc::clone(self.maintenance.chunks.state());
+        let node = self.maintenance.chunks.node();
         let registered = self.registered;
         let known = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
         blocking_in(&mut self.jobs, move || {
@@ -263,7 +265,8 @@ impl Repair {
             {
                 return RepairResult::Compared(None, Err(CompareError::Names(error)));
             }
-            let (departures, mut lost) = (store.directory().removal_count(), Vec::new());
+            let departures = store.directory().removal_count();
+            let mut lost = Vec::new();
             if known == Some(departures) {
                 return RepairResult::Compared(None, Ok(lost));
             }
@@ -315,7 +318,8 @@ impl Repair {
 
     /// Queues a fetch for a chunk whose bad copy was set aside.
     fn enqueue_bad_copy(&mut self, id: ChunkId) {
-        let (state, node) = (self.maintenance.chunks.state(), self.maintenance.chunks.node());
+        let state = self.maintenance.chunks.state();
+        let node = self.maintenance.chunks.node();
         // A chunk is not fetched if no image refers to it, or if an open upload will send it again anyway.
         if wanted::is_expected(&**state, node, id).unwrap_or(false) && !self.in_flight.contains(&id) {
             self.enqueue_urgent(id, 1 << 20);

@@ -38,7 +38,8 @@ impl LostFileSearch {
 
 /// Runs until the node stops, and acts only while the node is the leader.
 pub async fn maintain_repositories(maintenance: ChunkMaintenance) {
-    let (mut known, mut searches) = (ChunkHolders::default(), BTreeMap::new());
+    let mut known = ChunkHolders::default();
+    let mut searches = BTreeMap::new();
     loop {
         sleep(CHECK_INTERVAL).await;
         if !maintenance.requests.consensus().is_leader() {
@@ -108,8 +109,11 @@ async fn search_page(
 /// Returns the numbers of the files with a chunk that no node has, or `None` if a possible holder does not answer.
 async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) -> Result<Option<Vec<u64>>, Error> {
     // The membership is read after the files, so it includes every node that received one of them.
-    let (view, status) = (maintenance.requests.view(), maintenance.requests.consensus().status());
-    let (holders, mut with_receipt, mut chunks_of) = (ChunkHolders::read(view)?, BTreeSet::new(), BTreeMap::new());
+    let view = maintenance.requests.view();
+    let status = maintenance.requests.consensus().status();
+    let holders = ChunkHolders::read(view)?;
+    let mut with_receipt = BTreeSet::new();
+    let mut chunks_of = BTreeMap::new();
     for file in files {
         let copies = CopyCounts::read_for(view, &holders, file.upload)?;
         let part = rows::part(view, PartId { upload: file.upload, part: 0 })?;

@@ -29,7 +29,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Delivers files, and carries out people's decisions about held files, until the node stops.
 pub async fn deliver_files(images: Images) {
-    let (requests, mut pause) = (images.requests().clone(), CHECK_INTERVAL);
+    let requests = images.requests().clone();
+    let mut pause = CHECK_INTERVAL;
     loop {
         sleep(pause).await;
         let mut failure = None;
@@ -76,9 +77,10 @@ impl Images {
         (parts, file): (FileParts, &WaitingFile),
         before: Option<DeliveryState>,
     ) -> Result<DeliveryVerdict, Error> {
-        let (requests, is_approved) = (self.requests(), before.is_some());
-        let (view, hold) =
-            (requests.view(), |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?));
+        let requests = self.requests();
+        let is_approved = before.is_some();
+        let view = requests.view();
+        let hold = |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?);
         requests.catch_up_committed().await?;
         let mut image = if is_approved {
             OutboxRequests::new(requests).as_approved(&file.image)?
@@ -119,7 +121,9 @@ impl Images {
         (parts, file): (FileParts, &WaitingFile),
         image: NewImage,
     ) -> Result<(), Error> {
-        let (requests, entropy, actor) = (self.requests(), &*self.shared.parts.entropy, entry.actor);
+        let requests = self.requests();
+        let entropy = &*self.shared.parts.entropy;
+        let actor = entry.actor;
         let upload =
             rows::image_claim(requests.view(), image.image)?.unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
         let command = self.open_command(upload, image, &file.content).await?;

@@ -86,13 +86,15 @@ impl Images {
             return Ok(IntakeProgress::Answered(written));
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
-        let (images, sender) = (self.with_requests(requests), (actor, caller.leaf.serial.clone()));
+        let images = self.with_requests(requests);
+        let sender = (actor, caller.leaf.serial.clone());
         work::spawn(async move { images.store_chunk(sender, chunk).await }).await.map_err(|_| Error::Busy)?
     }
 
     async fn store_chunk(&self, sender: (Actor, String), chunk: FileChunk) -> Result<IntakeProgress, Error> {
         let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
-        let (requests, parts) = (self.requests(), FileParts { request, unit: image.unit, bytes: image.bytes });
+        let requests = self.requests();
+        let parts = FileParts { request, unit: image.unit, bytes: image.bytes };
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
             .map_err(|_| pipeline::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
         check_chunk(&image, sequence, &data)?;

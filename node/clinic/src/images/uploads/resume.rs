@@ -119,7 +119,8 @@ impl Images {
                 }
             }
         }
-        let (cluster, owner) = (self.requests().keyring().cluster(), session.row.owner());
+        let cluster = self.requests().keyring().cluster();
+        let owner = session.row.owner();
         while let Some(id) = known.get(&intake.next).copied() {
             let sequence = intake.next;
             let nodes: Vec<NodeId> = holders.get(&sequence).into_iter().flatten().copied().collect();

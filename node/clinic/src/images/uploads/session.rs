@@ -237,7 +237,9 @@ impl UploadSession {
             return Err(Error::ChunkOutOfOrder { sequence, next: intake.next });
         }
         if sequence < intake.next {
-            let (cluster, owner, key) = (self.cluster, self.row.owner(), Arc::clone(&self.key));
+            let cluster = self.cluster;
+            let owner = self.row.owner();
+            let key = Arc::clone(&self.key);
             let sealing = move || encrypt_chunk(cluster, owner, &key, &data).id;
             let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
             let known = self.with_copies(|copies| copies.entry(sequence));
@@ -285,7 +287,9 @@ impl UploadSession {
         encrypts: bool,
     ) -> Result<Option<EncryptedChunk>, Error> {
         let mut chunker = intake.chunker.take().ok_or(Error::ChunkDiffers { sequence })?;
-        let (cluster, owner, key) = (self.cluster, self.row.owner(), Arc::clone(&self.key));
+        let cluster = self.cluster;
+        let owner = self.row.owner();
+        let key = Arc::clone(&self.key);
         let work = move || {
             let mut sealed = None;
             let hash_and_encrypt = chunker.push(&data, |chunk| {
@@ -375,7 +379,8 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
     let is_local = node == images.node();
     let mut changes = session.changes.subscribe();
     let mut in_flight: JoinSet<SendResult> = JoinSet::new();
-    let (mut pause, mut not_before) = (PAUSE_MIN, Instant::now());
+    let mut pause = PAUSE_MIN;
+    let mut not_before = Instant::now();
     loop {
         let is_placed = session.with_copies(|copies| copies.nodes().contains(&node));
         if !is_placed {

@@ -54,7 +54,8 @@ impl Images {
             Ok(intent) => self.early_slot(upload, intent).await,
             Err(_) => None,
         };
-        let (images, session) = (self.clone(), slot.as_ref().map(UploadSlot::session));
+        let images = self.clone();
+        let session = slot.as_ref().map(UploadSlot::session);
         let writing = work::spawn(async move {
             let answer = images.propose_intent(intent).await;
             if let Some(session) = session {

@@ -64,7 +64,8 @@ impl Images {
             return;
         }
         let view = &**self.requests().state();
-        let (image, away) = (session.row.image, |node: &NodeId| failing.contains(node));
+        let image = session.row.image;
+        let away = |node: &NodeId| failing.contains(node);
         let chosen = match away(&self.node()) {
             true => placement::choose_nodes(view, image, away),
             false => placement::choose_nodes_with(view, (image, self.node()), away),

@@ -124,7 +124,9 @@ impl UploadSlot {
     /// See [`Error`]. After an error about the file's content, the call is over.
     pub async fn receive(&mut self, sequence: u32, data: Bytes) -> Result<bool, Error> {
         let Some(mut intake) = self.intake.take() else { return Err(Error::Superseded) };
-        let (images, session, deadline) = (self.images.clone(), Arc::clone(&self.session), self.deadline);
+        let images = self.images.clone();
+        let session = Arc::clone(&self.session);
+        let deadline = self.deadline;
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the chunks.
         let new_slot = work::spawn(async move {
             let bytes = data.len();
@@ -295,7 +297,8 @@ impl Images {
         let build_intent = match build_intent {
             Ok(build_intent) => build_intent,
             Err(Error::Request(pipeline::Error::Erased)) => {
-                let (refusal, index) = (Rejection::PatientErased, self.requests().consensus().progress().index);
+                let refusal = Rejection::PatientErased;
+                let index = self.requests().consensus().progress().index;
                 return Ok(IntentOutcome {
                     written: WriteResult::new(Outcome::Rejected(refusal), index),
                     moved_to: None,
@@ -303,7 +306,8 @@ impl Images {
             }
             Err(error) => return Ok(IntentOutcome { written: rejection_as_outcome(Err(error))?, moved_to: None }),
         };
-        let (actor, mut command) = (build_intent.actor, build_intent.command.clone());
+        let actor = build_intent.actor;
+        let mut command = build_intent.command.clone();
         let requests = self.requests();
         let mut written =
             rejection_as_outcome(Files::new(requests).write_request(build_intent).await.map_err(Error::from))?;
@@ -317,7 +321,8 @@ impl Images {
             *placement = self.choose_nodes(image.image)?;
             let chosen = placement.clone();
             // The client's request id keeps its rejection. A new request is harmless, because an upload opens only once.
-            let (now, entropy) = (requests.consensus().cluster_time(), &*self.shared.parts.entropy);
+            let now = requests.consensus().cluster_time();
+            let entropy = &*self.shared.parts.entropy;
             let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
             if placement::is_placement_rejected(&Files::new(requests).dry_run(&request)?.outcome) {
                 break;
@@ -386,7 +391,8 @@ impl Images {
         intake: OwnedMutexGuard<Intake>,
         permit: OwnedSemaphorePermit,
     ) -> UploadSlot {
-        let (turn, deadline) = (session.call_number.subscribe(), Instant::now() + CALL_TIME_MAX);
+        let turn = session.call_number.subscribe();
+        let deadline = Instant::now() + CALL_TIME_MAX;
         UploadSlot { images: self.clone(), session, intake: Some(intake), turn, _permit: permit, deadline }
     }
 

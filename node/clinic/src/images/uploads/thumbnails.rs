@@ -45,7 +45,8 @@ pub(super) async fn wait_for_thumbnail(intake: &mut Intake) {
 /// Reads the image back and scales it down. Returns `None` on any failure, because the thumbnail is optional.
 async fn make_thumbnail(images: &Images, session: &Arc<UploadSession>) -> Option<EncryptedChunk> {
     let deadline = Instant::now() + THUMBNAIL_TIME_MAX;
-    let (cluster, owner) = (images.requests().keyring().cluster(), session.row.owner());
+    let cluster = images.requests().keyring().cluster();
+    let owner = session.row.owner();
     let mut making = images.thumbnailer().turn().await.ok()?.start().ok()?;
     for place in 0..session.chunk_count() {
         if !session.wait_until(deadline, |copies| !copies.holders_of(place).is_empty()).await {
@@ -57,6 +58,7 @@ async fn make_thumbnail(images: &Images, session: &Arc<UploadSession>) -> Option
         let opening = move || decrypt_chunk(cluster, owner, &key, frame.into()).ok();
         making.feed(&work::blocking(opening).await.ok()??).await.ok()?;
     }
-    let (thumbnail, key) = (making.finish().await.ok()?, Arc::clone(&session.key));
+    let thumbnail = making.finish().await.ok()?;
+    let key = Arc::clone(&session.key);
     work::blocking(move || encrypt_chunk(cluster, owner, &key, &thumbnail)).await.ok()
 }

@@ -103,7 +103,8 @@ impl PatientRegistry<'_> {
 type Key = (u32, u32);
 
 fn keys_from(table: &SignatureTable, from: u32) -> Vec<Key> {
-    let (hasher, mut keys) = (BuildHasherDefault::<DefaultHasher>::new(), Vec::new());
+    let hasher = BuildHasherDefault::<DefaultHasher>::new();
+    let mut keys = Vec::new();
     for (place, (_, traits)) in (from..).take(SLOTS_PER_LOCK).filter_map(|place| Some((place, table.at(place)?))) {
         keys.extend(traits.fields().keys().map(|key| (hasher.hash_one(key) as u32, place)));
     }

@@ -89,10 +89,11 @@ impl PatientRegistry<'_> {
             return Err(Error::Sealed);
         }
         self.shared.index.began();
-        let (index, mut read) = (self.consensus().progress().index, read);
+        let index = self.consensus().progress().index;
+        let mut read = read;
         let found = loop {
-            let (mut state, requests) =
-                (Arc::clone(&self.shared.index.state).lock_owned().await, self.without_forecast());
+            let mut state = Arc::clone(&self.shared.index.state).lock_owned().await;
+            let requests = self.without_forecast();
             let stepping = work::blocking(move || {
                 Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
             });
@@ -108,7 +109,8 @@ impl PatientRegistry<'_> {
 
     /// Returns up to `limit` patients who match the criterion, as this handle sees them.
     pub(crate) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
-        let (provisional, mut found) = (self.provisional_patients(), Vec::new());
+        let provisional = self.provisional_patients();
+        let mut found = Vec::new();
         for id in &provisional {
             found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
             tokio::task::consume_budget().await;

@@ -99,12 +99,15 @@ impl PatientRegistry<'_> {
             }
         };
         if self.in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
-            let (requests, criterion, cpf) = (self.requests.clone(), exact_criterion(search), search.cpf().to_owned());
+            let requests = self.requests.clone();
+            let criterion = exact_criterion(search);
+            let cpf = search.cpf().to_owned();
             let withdrawn =
                 plantao_node_base::work::blocking(move || PatientRegistry::new(&requests).withdrawn(&criterion, &cpf));
             found.extend(withdrawn.await.map_err(|_| Error::Busy)??);
         }
-        let (view, mut patients) = (self.view(), Vec::<DecryptedPatient>::new());
+        let view = self.view();
+        let mut patients = Vec::<DecryptedPatient>::new();
         for id in found.iter().take(most) {
             let main = rows::merged_registrations(view, *id)?.first().copied().unwrap_or(*id);
             // A hidden patient still has tokens, and may be in the index.
@@ -123,7 +126,9 @@ impl PatientRegistry<'_> {
     /// Searches the patients of undone imports. They are in no index, but their data is stored, and the data protection officer
     /// is responsible for it. Blocks.
     fn withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
-        let (view, mut found, mut after) = (self.view(), Vec::new(), None);
+        let view = self.view();
+        let mut found = Vec::new();
+        let mut after = None;
         loop {
             let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;
             let Some(last) = page.last().filter(|_| found.len() <= FOUND_MAX) else { return Ok(found) };

@@ -30,7 +30,8 @@ pub(crate) struct SearchFields<'a> {
 impl SearchTraits {
     pub(crate) fn of(who: &DemographicsContent) -> Self {
         let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(Name::new);
-        let (cpf, phones) = (if who.cpf.is_empty() { "" } else { "cpf" }, who.phones.join(" "));
+        let cpf = if who.cpf.is_empty() { "" } else { "cpf" };
+        let phones = who.phones.join(" ");
         let values: String = indexed_identifiers(&who.document, &who.cpf).map(|value| value + "\t").collect();
         let local_numbers =
             [cpf, &who.birth_date, &phones, civil.as_str(), social.as_str(), &values, &who.email.to_lowercase()];
@@ -158,7 +159,8 @@ fn last_digits(phone: &str) -> &str {
 
 /// Builds a typed word's filter. A typo spoils at most two neighbouring letters, so the letters around them still match.
 fn of_word(word: &str, spelling: Spelling) -> TermFilter {
-    let (exact, letters) = (TermFilter::terms(IndexTerm::pieces(word.chars())), Vec::from_iter(word.chars()));
+    let exact = TermFilter::terms(IndexTerm::pieces(word.chars()));
+    let letters = Vec::from_iter(word.chars());
     if spelling == Spelling::Exact || letters.len() < TYPO_LETTERS_MIN {
         return exact;
     }

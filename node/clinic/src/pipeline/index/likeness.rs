@@ -39,7 +39,8 @@ impl<'a> SearchFields<'a> {
     /// Returns the likeness keys. Any two registrations that are alike share one of these texts.
     pub(crate) fn keys(&self) -> impl Iterator<Item = String> {
         self.names().flat_map(|name| {
-            let (first, numbers) = (name.phonetic_first_name(), self.local_numbers().chain([self.birth_date]));
+            let first = name.phonetic_first_name();
+            let numbers = self.local_numbers().chain([self.birth_date]);
             numbers.filter(|it| !it.is_empty()).map(move |it| format!("{first}{it}")).chain([name.bare_letters()])
         })
     }

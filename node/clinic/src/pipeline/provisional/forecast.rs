@@ -166,7 +166,8 @@ impl Requests {
     }
 
     pub(crate) fn empty_forecast(&self) -> Arc<Forecast> {
-        let (committed, index) = (Arc::clone(self.state()), self.consensus().progress().index);
+        let committed = Arc::clone(self.state());
+        let index = self.consensus().progress().index;
         Arc::new(Forecast { committed, index, layer: RwLock::default() })
     }
 

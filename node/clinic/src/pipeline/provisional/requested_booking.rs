@@ -109,7 +109,9 @@ impl RequestedBooking {
         let is_replaced = !is_live && current.is_some();
         let id =
             if is_replaced { AppointmentId::from_bytes(derived_id("rebooked", &[item.as_bytes()])) } else { self.id };
-        let (slot, encaixe_reason, seen_version) = (self.slot, self.encaixe_reason.clone(), 0);
+        let slot = self.slot;
+        let encaixe_reason = self.encaixe_reason.clone();
+        let seen_version = 0;
         let mut drafts = Vec::new();
         if !is_live {
             drafts.push(Draft::Book {
@@ -181,7 +183,8 @@ impl Requests {
     /// Whether a colleague's booking in the reader's unit waits in a pending item. Such a booking grants access to the chart, as
     /// it did while the unit was cut off, because the patient may be in the room when the link returns.
     pub(crate) fn has_pending_booking(&self, reader: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool, Error> {
-        let (own, now) = (rows::merged_registrations(self.view(), patient)?, self.time_of_day()?.millis());
+        let own = rows::merged_registrations(self.view(), patient)?;
+        let now = self.time_of_day()?.millis();
         for item in rows::pending_items(self.view(), reader.unit, None, PAGE_ROWS_MAX)? {
             let Object::Appointment(id) = item.object else { continue };
             if item.author.id == reader.id || !item.patient.is_some_and(|patient| own.contains(&patient)) {

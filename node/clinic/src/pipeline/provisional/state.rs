@@ -33,7 +33,8 @@ impl OutboxState {
 impl Requests {
     /// Returns the outbox's state, and the node's home unit.
     pub(crate) fn outbox_state(&self) -> Result<(OutboxState, Option<UnitId>), Error> {
-        let (view, settings) = (&**self.state(), &self.outbox().settings);
+        let view = &**self.state();
+        let settings = &self.outbox().settings;
         let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
         let unit = match named {
             Some(slug) => rows::unit_by_slug(view, slug)?,

@@ -71,7 +71,8 @@ impl Majority<'_> {
 
     /// Returns the time limit that an extension would grant now. A form that is sent twice extends only once.
     pub(crate) fn next_limit_ms(&self) -> Option<i64> {
-        let (settings, used_ms) = (&self.outbox().settings, self.cut_off_ms());
+        let settings = &self.outbox().settings;
+        let used_ms = self.cut_off_ms();
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
         let limit_ms = self.limit_ms().filter(|limit_ms| is_allowed && *limit_ms > 0 && self.is_cut_off());
         let is_near = |limit_ms: &i64| self.extended_ms().is_none() || limit_ms - used_ms <= 2 * DAY_MS;
@@ -89,7 +90,8 @@ impl Majority<'_> {
     /// Whether the patient is registered or treated in this node's home unit. A provisional booking does not count, because a
     /// dismissed person could have made it.
     pub(crate) fn is_of_home_unit(&self, actor: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool, Error> {
-        let (view, unit) = (self.view(), self.home_unit()?);
+        let view = self.view();
+        let unit = self.home_unit()?;
         for id in rows::merged_registrations(view, patient)? {
             if rows::patient(view, id)?.map(|row| row.unit) == unit {
                 return Ok(true);

@@ -85,8 +85,8 @@ impl AuditMonitor {
         if !self.requests.consensus().is_leader() {
             return Ok(None);
         }
-        let (head, noted) =
-            (rows::audit_head(self.requests.view())?.sequence, dpo::alert_scan(self.requests.view())?.from);
+        let head = rows::audit_head(self.requests.view())?.sequence;
+        let noted = dpo::alert_scan(self.requests.view())?.from;
         let mut reading = reading.unwrap_or_else(|| {
             // An upgraded cluster has years of entries and no checkpoint yet, so start near the end.
             let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
@@ -122,9 +122,11 @@ impl AuditMonitor {
 
     /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
     fn read(&self, mut reading: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>), Error> {
-        let (view, now) = (self.requests.view(), self.requests.consensus().cluster_time());
+        let view = self.requests.view();
+        let now = self.requests.consensus().cluster_time();
         let limits = AlertContext { view, settings: dpo::settings(view)?, zone: &self.zone, now };
-        let (since, mut first) = (level_reached_at(view, LEVEL_5)?.unwrap_or_default(), None);
+        let since = level_reached_at(view, LEVEL_5)?.unwrap_or_default();
+        let mut first = None;
         let mut page = rows::audit_from_sequence(view, reading.next, PAGE_ROWS_MAX)?;
         for _ in 0..PAGES_MAX {
             for (_, entry) in &page {
@@ -182,7 +184,8 @@ impl AuditMonitor {
 
     /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
     async fn remind(&self) -> Result<(), Error> {
-        let (view, now) = (self.requests.view(), self.requests.consensus().cluster_time());
+        let view = self.requests.view();
+        let now = self.requests.consensus().cluster_time();
         if !self.requests.consensus().is_leader() || active_mail(view)?.server.is_empty() {
             return Ok(());
         }

@@ -26,7 +26,9 @@ fn is_business_day(day: Date, local: &[Holiday]) -> bool {
 
 /// Two days before Easter, by the Gregorian computus.
 fn good_friday(year: i16) -> Option<Date> {
-    let (golden, century, rest) = (year % 19, year / 100, year % 100);
+    let golden = year % 19;
+    let century = year / 100;
+    let rest = year % 100;
     let moon = (19 * golden + century - century / 4 - (century - (century + 8) / 25 + 1) / 3 + 15) % 30;
     let sunday = (32 + 2 * (century % 4) + 2 * (rest / 4) - moon - rest % 4) % 7;
     let after_march_22 = moon + sunday - 7 * ((golden + 11 * moon + 22 * sunday) / 451);

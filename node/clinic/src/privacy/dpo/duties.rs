@@ -94,7 +94,8 @@ impl<'a> DeadlineCalculator<'a> {
 /// Lists the officer's duties, most urgent first.
 pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
     let Some(since) = level_reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
-    let (deadlines, mut found) = (DeadlineCalculator::new(view, zone)?, Vec::new());
+    let deadlines = DeadlineCalculator::new(view, zone)?;
+    let mut found = Vec::new();
     let duty = |kind, number, day: Option<Date>| {
         let deadline = day.map(|day| (day, (day - deadlines.day(now)).get_days()));
         Duty { kind, number, count: 0, deadline, is_due: true, is_practice: false }

@@ -29,7 +29,8 @@ pub(crate) fn yearly_statistics(
     own: &Zone,
     year: i16,
 ) -> Result<BTreeMap<StatisticsCell, (u32, u32)>, Error> {
-    let (view, mut units) = (requests.view(), BTreeMap::new());
+    let view = requests.view();
+    let mut units = BTreeMap::new();
     for (id, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
         units.insert(id, (row.slug, zone_of(view, Some(id), own)?));
     }

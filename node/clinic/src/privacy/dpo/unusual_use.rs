@@ -59,7 +59,8 @@ pub(super) struct AlertContext<'a> {
 impl UsageCounter {
     /// Counts an audit entry, and returns whether it can be part of an unusual use.
     pub(super) fn add(&mut self, entry: &AuditEntry, limits: &AlertContext<'_>) -> Result<bool, ViewFault> {
-        let (actor, at) = (entry.actor, entry.made_at.unwrap_or(entry.at));
+        let actor = entry.actor;
+        let at = entry.made_at.unwrap_or(entry.at);
         if let Some(through) = actor.via_program {
             self.track_web_app(actor.id, (through.program, at));
         }
@@ -114,12 +115,14 @@ impl UsageCounter {
                 let patients: BTreeSet<_> = last(HOUR_MS / MINUTE_MS).flat_map(|one| &one.patients).collect();
                 u32::try_from(patients.len()).unwrap_or(u32::MAX)
             };
-            let (settings, at) = (&limits.settings, last(1).map(|one| one.last).max().unwrap_or_default());
+            let settings = &limits.settings;
+            let at = last(1).map(|one| one.last).max().unwrap_or_default();
             let (count, usual) = match (kind, actor) {
                 (AlertKind::FailedSignIns, _) => (events(), settings.failed_sign_ins - 1),
                 (AlertKind::RefusedReads, _) => (events(), settings.refused_reads - 1),
                 (AlertKind::ManyChartsByProgram, Some(program)) => {
-                    let (count, day) = (charts(), u32::try_from(minute / (24 * 60)).unwrap_or(0));
+                    let count = charts();
+                    let day = u32::try_from(minute / (24 * 60)).unwrap_or(0);
                     let peak = self.peaks.entry((program, day)).or_default();
                     *peak = count.max(*peak);
                     (count, settings.charts_per_hour.max(peak_before(limits.view, program, day)?.saturating_mul(3)))

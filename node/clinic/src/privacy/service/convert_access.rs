@@ -35,7 +35,8 @@ pub(super) fn filter_visible_actors(
     actor: &Actor,
     mut all: Vec<v1::KnownActor>,
 ) -> Checked<(Vec<v1::KnownActor>, bool)> {
-    let (view, count) = (services.requests().view(), all.len());
+    let view = services.requests().view();
+    let count = all.len();
     let (roles, own) = match rows::person(view, actor.id)? {
         Some(row) => (Vec::from_iter(row.duties().roles()), row.units),
         None => (vec![actor.role], Vec::from_iter(actor.unit)),
@@ -73,7 +74,8 @@ fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bo
         let country =
             if let Grantee::SecretHolder { country, .. } = &grantee { country.clone() } else { String::new() };
         let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
-        let (id, roles) = (wire(id.as_bytes()), roles.into_iter().map(str::to_owned).collect());
+        let id = wire(id.as_bytes());
+        let roles = roles.into_iter().map(str::to_owned).collect();
         all.push(v1::KnownActor {
             id,
             program,
@@ -111,8 +113,8 @@ pub(super) async fn review(
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let view = services.requests().view();
     let head = |row: &ReviewRow| {
-        let (signed_by, remarks) =
-            (name(services, row.signed.by)?, text(services, row.review.id.as_bytes(), &row.review.remarks)?);
+        let signed_by = name(services, row.signed.by)?;
+        let remarks = text(services, row.review.id.as_bytes(), &row.review.remarks)?;
         Ok(v1::AccessReview { number: row.number, signed_ms: row.signed.at.millis(), signed_by, remarks })
     };
     let reviews = rules::matters(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<Checked<_>>()?;
@@ -144,7 +146,8 @@ pub(super) async fn sign_draft(
     if filter_visible_actors(services, actor, actors_with_access(services)?)?.1 {
         return Err(Error::Denied);
     }
-    let (id, remarks) = (matter_id("id", &request.id)?, line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?);
+    let id = matter_id("id", &request.id)?;
+    let remarks = line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
     let remarks = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
     Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
 }

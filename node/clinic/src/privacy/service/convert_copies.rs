@@ -71,8 +71,8 @@ pub(super) async fn requests(
     actor: &Actor,
     request: &v1::ListCopyRequestsRequest,
 ) -> Checked<v1::ListCopyRequestsResponse> {
-    let (requests, reviews) =
-        (services.requests(), |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere);
+    let requests = services.requests();
+    let reviews = |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere;
     let sees_all = reviews(requests.in_role(actor, reviews)?.role);
     let actor =
         Privacy::new(requests).authorize_privacy(actor, if sees_all { Action::Review } else { Action::Commit }).await?;
@@ -116,8 +116,8 @@ pub(super) async fn page_of_copy(
         return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };
     let requests = services.requests();
-    let ((found, next), mut names) =
-        (Privacy::new(requests).read_copy(actor, request.number, from).await?, BTreeMap::new());
+    let (found, next) = Privacy::new(requests).read_copy(actor, request.number, from).await?;
+    let mut names = BTreeMap::new();
     let earlier =
         found.iter().map(|item| Privacy::new(requests).earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
     let of_earlier = earlier.iter().flatten().flat_map(|version| match version {

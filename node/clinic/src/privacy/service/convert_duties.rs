@@ -71,7 +71,8 @@ pub(super) fn page_of_rows<T: Matter>(
     let number = |token: &[u8]| {
         token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
-    let (mut before, mut found) = (optional(&token, number)?, Vec::new());
+    let mut before = optional(&token, number)?;
+    let mut found = Vec::new();
     while found.len() < size {
         let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
         let Some(last) = page.last() else { break };
@@ -185,7 +186,9 @@ fn alert(services: &PrivacyOfficerServices, row: &AlertRow) -> Checked<v1::Alert
         AlertKind::RefusedReads => v1::AlertKind::RefusedReads,
         AlertKind::TwoPlaces => v1::AlertKind::TwoPlaces,
     };
-    let (at_ms, count, incident) = (row.usage.at.millis(), row.usage.count, row.incident.unwrap_or(0));
+    let at_ms = row.usage.at.millis();
+    let count = row.usage.count;
+    let incident = row.incident.unwrap_or(0);
     let mut alert = v1::Alert { number: row.number, kind: kind.into(), at_ms, count, incident, ..Default::default() };
     if let Some(id) = row.usage.actor {
         (alert.actor_id, alert.actor) = (wire(id.as_bytes()), name(services, id)?);
@@ -227,8 +230,8 @@ pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
             KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
             KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
         };
-        let (confirmed_ms, basis) =
-            (place.confirmed_at.map_or(0, ClusterTime::millis), place.basis.unwrap_or_default());
+        let confirmed_ms = place.confirmed_at.map_or(0, ClusterTime::millis);
+        let basis = place.basis.unwrap_or_default();
         v1::Residence {
             kind: kind.into(),
             node_id,

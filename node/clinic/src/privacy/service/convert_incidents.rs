@@ -69,7 +69,8 @@ pub(super) async fn open_draft(
     _: &Actor,
     request: &v1::OpenIncidentRequest,
 ) -> Checked<Draft> {
-    let (id, title) = (matter_id("id", &request.id)?, line("title", &request.title, 1, TITLE_CHARS_MAX)?);
+    let id = matter_id("id", &request.id)?;
+    let title = line("title", &request.title, 1, TITLE_CHARS_MAX)?;
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
         title: Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
@@ -98,8 +99,8 @@ pub(super) async fn entry_draft(
     let step = match step {
         incident_entry::Step::Phase(phase) => IncidentStep::Note(from_wire(&PHASES, *phase)?),
         incident_entry::Step::Decision(decision) if *done_ms != 0 => {
-            let (at, known_at) =
-                (time_or_now(services, "done_ms", *done_ms)?, incident_row(services, request.number)?.known_at);
+            let at = time_or_now(services, "done_ms", *done_ms)?;
+            let known_at = incident_row(services, request.number)?.known_at;
             if services.zone.local(at).date() < services.zone.local(known_at).date() {
                 return invalid("done_ms", Phrase("service-before-clinic-learnt-of-incident"));
             }
@@ -140,7 +141,8 @@ fn scope(asked: &v1::IncidentScope) -> Checked<AffectedScope> {
 
 /// Counts the patients that `scope` affects. Blocks the thread.
 fn count(services: &PrivacyOfficerServices, scope: &AffectedScope) -> Checked<AffectedCounts> {
-    let (requests, mut counted) = (services.requests(), AffectedCounts::default());
+    let requests = services.requests();
+    let mut counted = AffectedCounts::default();
     let day = services.zone.local(scope.end().min(requests.consensus().cluster_time())).date();
     for patient in rules::affected_patients(requests.view(), scope)? {
         counted.patients += 1;
@@ -159,9 +161,10 @@ pub(super) type AffectedCountCache = Arc<Mutex<BTreeMap<u32, (AffectedScope, u64
 
 /// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
 fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: AffectedScope) -> Checked<AffectedCounts> {
-    let (view, counts) =
-        (services.requests().view(), || services.counts.lock().unwrap_or_else(PoisonError::into_inner));
-    let (head, known) = (rows::audit_head(view)?.sequence, counts().get(&number).cloned());
+    let view = services.requests().view();
+    let counts = || services.counts.lock().unwrap_or_else(PoisonError::into_inner);
+    let head = rows::audit_head(view)?.sequence;
+    let known = counts().get(&number).cloned();
     let counted = match known {
         Some((former, seen, counted)) if former == scope && !rules::may_affect_others(view, &scope, seen)? => counted,
         _ => count(services, &scope)?,
@@ -192,9 +195,11 @@ pub(super) async fn incident_file(
 ) -> Checked<v1::GetIncidentResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let mut row = incident_row(services, request.number)?;
-    let (is_open, mut gaps) = (row.decided_at(ResponseDecision::Closed).is_none(), Vec::new());
+    let is_open = row.decided_at(ResponseDecision::Closed).is_none();
+    let mut gaps = Vec::new();
     if let Some((scope @ AffectedScope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
-        let (number, scope) = (request.number, scope.clone());
+        let number = request.number;
+        let scope = scope.clone();
         *counted = services.scan(move |services| recount_incident(services, number, scope)).await?;
         gaps = OutboxRequests::new(services.requests()).gaps_of_cluster(None)?;
     }
@@ -221,10 +226,8 @@ pub(super) async fn incident_file(
 }
 
 fn incident(services: &PrivacyOfficerServices, row: &IncidentRow) -> Checked<v1::Incident> {
-    let (deadlines, ms) =
-        (DeadlineCalculator::new(services.requests().view(), &services.zone)?, |at: Option<ClusterTime>| {
-            at.map_or(0, ClusterTime::millis)
-        });
+    let deadlines = DeadlineCalculator::new(services.requests().view(), &services.zone)?;
+    let ms = |at: Option<ClusterTime>| at.map_or(0, ClusterTime::millis);
     let (scope, affected) = row.scope.as_ref().map(|(scope, counted)| wire_scope(scope, *counted)).unzip();
     Ok(v1::Incident {
         number: row.number,
@@ -262,7 +265,8 @@ fn entry(
             (incident_entry::Step::Scope(scope), Some(affected))
         }
     };
-    let (text, by) = (text(services, entry.id.as_bytes(), &entry.text)?, name(services, signed.by)?);
+    let text = text(services, entry.id.as_bytes(), &entry.text)?;
+    let by = name(services, signed.by)?;
     let done_ms = if let IncidentStep::Decided(_, at) = entry.step { signed.at.min(at).millis() } else { 0 };
     Ok(v1::IncidentEntry { step: Some(step), text, done_ms, at_ms: signed.at.millis(), by, affected })
 }

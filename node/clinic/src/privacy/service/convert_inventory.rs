@@ -99,10 +99,8 @@ pub(super) async fn inventory(
     if request.only_statement {
         return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
     }
-    let ((actors, partial), places) = (
-        filter_visible_actors(services, actor, actors_with_access(services)?)?,
-        residences(services.requests().view())?,
-    );
+    let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+    let places = residences(services.requests().view())?;
     let classes =
         classes(services, &actors, services.scan(|services| Ok(ItemCounts::of(services.requests().view())?)).await?)?;
     let given = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
@@ -205,7 +203,8 @@ pub(super) async fn statistics(
             CountedKind::Booking(state) => statistics_cell::What::BookingState(appointment_state(state).into()),
             CountedKind::Record(kind) => statistics_cell::What::RecordKind(kind),
         };
-        let (month, age_band) = (cell.month.unsigned_abs().into(), cell.band.to_owned());
+        let month = cell.month.unsigned_abs().into();
+        let age_band = cell.band.to_owned();
         v1::StatisticsCell { month, unit: cell.unit, age_band, what: Some(what), count, patients }
     });
     Ok(v1::GetStatisticsResponse { as_of: None, cells: cells.collect() })

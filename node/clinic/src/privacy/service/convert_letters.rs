@@ -23,8 +23,8 @@ pub(super) fn facts(
             |one: &&v1::IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
         Vec::from_iter(entries.iter().filter(is_wanted).map(|one| one.text.as_str())).join("\n")
     };
-    let (v1::Statement { controller, officer, processors, .. }, scope) =
-        (statement(services)?, incident.scope.as_ref());
+    let v1::Statement { controller, officer, processors, .. } = statement(services)?;
+    let scope = incident.scope.as_ref();
     let notified_ms = [incident.authority_told_ms, incident.patients_told_ms];
     let last_ms = if notified_ms.contains(&0) {
         services.requests().consensus().cluster_time().millis()

@@ -37,14 +37,16 @@ pub(super) fn unit_servers(view: &dyn View) -> Checked<Vec<v1::ComputerLock>> {
 /// Returns `None` unless the incident's scope names a lost place.
 pub(super) fn theft(services: &PrivacyOfficerServices, incident: &v1::Incident) -> Checked<Option<v1::Theft>> {
     let Some(scope) = incident.scope.as_ref().filter(|scope| !scope.lost_place.is_empty()) else { return Ok(None) };
-    let (view, since_ms) = (services.requests().view(), incident.known_ms.min(scope.to_ms - 1));
+    let view = services.requests().view();
+    let since_ms = incident.known_ms.min(scope.to_ms - 1);
     // A server that joined later is the replacement, which has the same name.
     let lost = rows::every_node(view)?.into_iter().filter(|(_, row)| {
         row.description.keyed
             && row.joined_at.millis() < scope.to_ms
             && mentions_node(&scope.lost_place, &row.description.name)
     });
-    let (mut kept, gateway_uses_since_ms) = (gateway_uses(view)?, since_ms - LOOK_BACK_MS);
+    let mut kept = gateway_uses(view)?;
+    let gateway_uses_since_ms = since_ms - LOOK_BACK_MS;
     let has_dropped = kept.len() >= GATEWAY_USES_MAX && kept[0].first_at.millis() + DAY_MS >= gateway_uses_since_ms;
     let unnoted_ms = i64::try_from(USE_NOTED_EVERY.as_millis()).unwrap_or(DAY_MS);
     kept.retain(|one| one.last_at.millis() + unnoted_ms >= gateway_uses_since_ms);

@@ -80,7 +80,9 @@ macro_rules! methods {
     ) => {
         impl rpc::public::OversightService for PrivacyOfficerServices {
             $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
-                let (who, requests, message) = (caller(&request)?, self.requests(), request.get_ref());
+                let who = caller(&request)?;
+let requests = self.requests();
+let message = request.get_ref();
                 let writing = async {
                     let header = convert::header(message.header.as_ref(), requests.clock().now())?;
                     let draft = $draft(self, &Calls::new(requests).caller(&who).await?, message).await?;

@@ -170,7 +170,8 @@ impl Archiver {
     /// Returns the status after the last run. If the archive has every committed entry, its last period extends to the last
     /// leader contact.
     pub fn status(&self) -> ArchiveStatus {
-        let (mut status, consensus) = (self.0.status.borrow().clone(), self.0.requests.consensus());
+        let mut status = self.0.status.borrow().clone();
+        let consensus = self.0.requests.consensus();
         if let (Some(last), Some(silence)) = (status.periods.last_mut(), consensus.time_since_leader_contact())
             && last.last >= consensus.status().committed_index
         {
@@ -218,7 +219,8 @@ impl Archiver {
 
     /// Archives every entry that this node has applied. Returns whether that succeeded within `wait_max`.
     pub async fn run_now(&self, wait_max: Duration) -> bool {
-        let (asked, mut status) = (Instant::now(), self.0.status.subscribe());
+        let asked = Instant::now();
+        let mut status = self.0.status.subscribe();
         self.0.wake.notify_one();
         let result =
             status.wait_for(|status| status.state == ArchiveState::Disabled || status.started_at >= Some(asked));
@@ -262,7 +264,8 @@ impl Archiver {
 
     /// Completes soon after an erasure or a key rotation, because those must be archived without waiting for the interval.
     fn wait_for_key_change(&self, writer: Option<&ArchiveWriter>) -> impl Future<Output = ()> + use<> {
-        let (state, known) = (Arc::clone(&self.0.input.state), writer.map(|writer| writer.key_changes));
+        let state = Arc::clone(&self.0.input.state);
+        let known = writer.map(|writer| writer.key_changes);
         async move {
             sleep(START_RETRY).await;
             while purge::requested(&*state).ok().is_none_or(|wake| Some(wake.key_changes) == known) {
@@ -323,8 +326,10 @@ impl Archiver {
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::input)? else {
             return Ok(None);
         };
-        let (place, target) = (self.place()?, SeriesTarget { signer: self.signer_after(&rotations), ..target.clone() });
-        let (survey, key) = (Survey::of(&place).await?, target.signer.public());
+        let place = self.place()?;
+        let target = SeriesTarget { signer: self.signer_after(&rotations), ..target.clone() };
+        let survey = Survey::of(&place).await?;
+        let key = target.signer.public();
         // After a power cut the rows may be behind the archive until the node has applied its log again.
         if survey.catalogs.iter().any(|catalog| catalog.head.former_keys.len() > rotations.len()) {
             return Ok(None);
@@ -380,9 +385,10 @@ impl Archiver {
         }
         let bytes = series_folder.map_or(0, |series_folder| series_folder.files().values().sum());
         metrics::record_archive_run(matches!(state, ArchiveState::Paused | ArchiveState::Failing), bytes);
-        let (head, is_over_limit) =
-            (series_folder.map(|series_folder| series_folder.head().clone()), bytes > self.0.policy.bytes_max);
-        let (key_changes, started_at) = (writer.map_or(0, |writer| writer.key_changes), Some(started_at));
+        let head = series_folder.map(|series_folder| series_folder.head().clone());
+        let is_over_limit = bytes > self.0.policy.bytes_max;
+        let key_changes = writer.map_or(0, |writer| writer.key_changes);
+        let started_at = Some(started_at);
         let mark = self.mark();
         let before = self.0.status.send_replace(ArchiveStatus {
             state,

@@ -103,12 +103,10 @@ impl ArchivedKeys {
 
         for (row, value) in held.into_iter().filter(|(row, _)| is_owned(row)) {
             let fault = || ViewFault::Row { prefix: prefix::DATA_KEY };
-            let (owner, own) = (
-                rows::data_key_owner(&row).ok_or_else(fault)?,
-                codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?,
-            );
-            let (archived, is_listed) =
-                (self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice), lists.verified.contains_key(&own.key_id));
+            let owner = rows::data_key_owner(&row).ok_or_else(fault)?;
+            let own = codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?;
+            let archived = self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice);
+            let is_listed = lists.verified.contains_key(&own.key_id);
             let candidates = || std::iter::once(&own).chain(archived.iter().rev());
             let whole = candidates().find(|key| keyring.can_unwrap(owner, key));
             // A backup from before an erasure has the patient's key but not the erasure tokens, so they are derived from the key.

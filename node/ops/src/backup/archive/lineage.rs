@@ -17,7 +17,9 @@ pub(super) fn lineage_of(cluster: &ClusterRow, incarnation: u32) -> Vec<Fork> {
 
 /// The timeline's id does not depend on the recovery's kept nodes, because a later restore adds its own node to them.
 fn fork_of(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
-    let (incarnation, index, at_ms) = (recovery.incarnation, recovery.last_index, at.millis());
+    let incarnation = recovery.incarnation;
+    let index = recovery.last_index;
+    let at_ms = at.millis();
     let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
     Fork {
         timeline: TimelineId::of(&unique.concat()),

@@ -29,7 +29,8 @@ impl ArchiveMark {
 
     /// Writes the mark. A failure must not stop the archive, and the next head repeats the write.
     pub(super) async fn write(self, data_dir: &Path) {
-        let (file, text) = (data_dir.join(FILE), format!("{} {}\n", self.sequence, self.lost_at_ms));
+        let file = data_dir.join(FILE);
+        let text = format!("{} {}\n", self.sequence, self.lost_at_ms);
         drop(blocking(move || write_durably(&file, text.as_bytes())).await);
     }
 }

@@ -96,7 +96,8 @@ pub fn replay(
         sources.record_loss(replay.unreadable.drain(..));
         sources.record_loss([text!("request-changes-after", time, index)]);
     }
-    let (meta, (erased, lost_keys)) = (store.meta(), replay.restore_keys(catalogs)?);
+    let meta = store.meta();
+    let (erased, lost_keys) = replay.restore_keys(catalogs)?;
     let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
     if upgrade::level(&store)? > LEVEL_NEWEST {
         return Err(ReadError::Diverged { index });
@@ -261,10 +262,12 @@ impl Replay<'_> {
 
     /// Puts the keys back and erases the patients on the verified lists. Returns the numbers of erased patients and of lost keys.
     fn restore_keys(&self, catalogs: &[Catalog]) -> Result<(u64, u64), ReadError> {
-        let (sources, meta) = (self.sources, self.store.meta());
+        let sources = self.sources;
+        let meta = self.store.meta();
         let is_ancestor = catalogs.first().is_some_and(|one| one.head.incarnation != sources.timeline().incarnation());
         let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
-        let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
+        let erased = &sources.erasures().verified;
+        let at = ClusterTime::saturating_from_millis(meta.last_time);
         let found = keys.restore_keys(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
         if found.lost > 0 {
             sources.record_loss(keys.unreadable);

@@ -109,7 +109,8 @@ impl Series {
     /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
     /// former series is deleted, with its recovery slot and keys.
     pub(super) async fn adopt_previous_series(&mut self, survey: &Survey) -> Result<(), ArchiveWriteError> {
-        let (folder, rotations) = (format!("{}/", self.head.series()), self.head.former_keys.len());
+        let folder = format!("{}/", self.head.series());
+        let rotations = self.head.former_keys.len();
         if rotations == 0 {
             return Ok(());
         }
@@ -178,7 +179,8 @@ impl Series {
         content: impl Encode<()> + Send + 'static,
     ) -> Result<UnlistedFile, ArchiveWriteError> {
         let cluster = ClusterId::from_bytes(*self.head.grant.cluster_id.as_bytes());
-        let (recipient, entropy) = (self.head.grant.recipient, self.target.entropy.clone());
+        let recipient = self.head.grant.recipient;
+        let entropy = self.target.entropy.clone();
         let sealing = blocking(move || {
             let plaintext = minicbor::to_vec(content).expect("writing to memory does not fail");
             let file = encrypt_file(cluster, &recipient, &plaintext, &*entropy);

@@ -351,7 +351,8 @@ impl ArchiveSources {
     /// Reads key files into `keys`. Returns `true` if one of the catalogs was intact, or if there are no catalogs.
     fn read_keys(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
         for catalog in catalogs {
-            let (before, mut cluster) = (keys.unreadable.len(), Changes::new());
+            let before = keys.unreadable.len();
+            let mut cluster = Changes::new();
             keys.unreadable.extend(catalog.lost_lists.iter().cloned());
             for file in ListedArchiveFile::all_of(catalog, FileKind::Keys) {
                 match self.read(&file)? {
@@ -408,7 +409,8 @@ impl SeriesByTrust {
     /// rotation, which only a restore to such a time reads. `found` must be non-empty, with its most recent catalog first.
     fn new(found: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
         let own = || found.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.cluster_key == key);
-        let (newest_head, since) = (own().next().cloned(), own().map(|head| head.incarnation).min());
+        let newest_head = own().next().cloned();
+        let since = own().map(|head| head.incarnation).min();
         let mut sorted = Self { trusted: Vec::new(), erasures: ErasureLists::default(), rotated_until_ms: None };
         for (place, catalog) in found {
             let head = &catalog.head;

@@ -224,11 +224,12 @@ impl ArchiveWriter {
             .map_err(ArchiveWriteError::input)?
             .map_err(ArchiveWriteError::input)?;
         self.check_not_rotated()?;
-        let (meta, mut view) =
-            (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking));
+        let meta = Arc::clone(frozen.meta());
+        let mut view = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
         // The node has applied more since this run began, and the next run continues after the snapshot.
         self.write_entries(&meta).await?;
-        let (mut totals, mut rows_left) = (RowTotals { rows: meta.rows, content: meta.content }, meta.rows);
+        let mut totals = RowTotals { rows: meta.rows, content: meta.content };
+        let mut rows_left = meta.rows;
         for part in 0.. {
             let rows;
             (rows, view) =
@@ -254,7 +255,8 @@ impl ArchiveWriter {
 
     /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
     async fn replace_keys(&mut self) -> Result<(), ArchiveWriteError> {
-        let (state, name) = (Arc::clone(&self.input.state), file_name_up_to(FileKind::Keys, &self.input.state.meta()));
+        let state = Arc::clone(&self.input.state);
+        let name = file_name_up_to(FileKind::Keys, &self.input.state.meta());
         // After a power cut the rows are behind the archive until the node has applied its log again.
         if self.last_period().is_some_and(|last_period| last_period.last > name.last) {
             return Ok(());
@@ -328,7 +330,9 @@ fn file_name_up_to(kind: FileKind, meta: &StateMeta) -> FileName {
 
 /// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
 fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64), ArchiveWriteError> {
-    let (mut entries, mut keys, mut time_ms) = (Vec::with_capacity(log.len()), Vec::new(), i64::MIN);
+    let mut entries = Vec::with_capacity(log.len());
+    let mut keys = Vec::new();
+    let mut time_ms = i64::MIN;
     for entry in log {
         let mut envelope = Vec::new();
         if let Some(proposal) = proposal_of(&entry.payload).map_err(ArchiveWriteError::input)? {

@@ -52,7 +52,8 @@ impl Disaster<'_> {
                 Ok((vec![self.stage.to_string()], handover.receive(&self.stage, ids).await?))
             }
             None => {
-                let (places, began) = (self.stage_rows(scenario).await?, Instant::now());
+                let places = self.stage_rows(scenario).await?;
+                let began = Instant::now();
                 self.stage_chunks(scenario, chunks).await?;
                 Ok((places, began.elapsed()))
             }
@@ -61,7 +62,8 @@ impl Disaster<'_> {
 
     /// Returns the locations from which the rows are restored, in the scenarios that use a node's archive.
     async fn stage_rows(&self, scenario: DrillScenario) -> Result<Vec<String>, DrillError> {
-        let (archiver, stage) = (self.sender.archiver(), self.stage.to_string());
+        let archiver = self.sender.archiver();
+        let stage = self.stage.to_string();
         match scenario {
             DrillScenario::StorageFailure => {
                 let other = self.peers.first_peer_archive().await;

@@ -35,7 +35,8 @@ impl BackupFileStream {
     ) -> Result<Duration, DrillError> {
         let chunk_ids = chunks.iter().map(|id| id.to_vec().into()).collect();
         self.responses.send(RestoreOnTrialResponse { number: 0, chunk_ids }).map_err(|_| STREAM_ENDED_EARLY)?;
-        let (mut file, mut rows_ended) = (Vec::new(), Instant::now());
+        let mut file = Vec::new();
+        let mut rows_ended = Instant::now();
         while let Ok(Ok(Some(next))) = timeout(PIECE_TIME_MAX, self.pieces.message()).await {
             if next.done {
                 return Ok(rows_ended.elapsed());

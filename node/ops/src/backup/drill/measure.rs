@@ -39,7 +39,8 @@ pub(super) fn measure_modules(
         return Err(DrillError::Failed(Phrase("drill-images-not-restored").into()));
     }
     // The counts are read first, so that every change they include is in the audit trail.
-    let (counts, missed) = (ItemCounts::of(live)?, first_changes(live, found.last_index)?);
+    let counts = ItemCounts::of(live)?;
+    let missed = first_changes(live, found.last_index)?;
     // An erasure during the drill, or one whose rows are still being deleted, changes the counts without any loss of data.
     let is_erasing = rows::erasures(live, None, rows::PAGE_ROWS_MAX)?.iter().any(|row| match row.stage {
         ErasureProgress::Erased { at, purge } => purge.is_none() || at >= times.started_at,
@@ -96,7 +97,9 @@ pub fn count_backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
 
 /// Returns the time of each module's first change after log index `index`.
 fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
-    let (end, mut from, mut first) = (rows::audit_head(view)?.index + 1, AuditStart::Index(index + 1), BTreeMap::new());
+    let end = rows::audit_head(view)?.index + 1;
+    let mut from = AuditStart::Index(index + 1);
+    let mut first = BTreeMap::new();
     loop {
         let page = rows::audit(view, from, end, rows::PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok(first) };

@@ -16,7 +16,8 @@ use serde_json::json;
 /// # Errors
 /// No such drill has ended, or this node has no root key.
 pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8>, PublicKey), Error> {
-    let (view, keys) = (requests.state(), Privacy::new(requests).signing_keys()?);
+    let view = requests.state();
+    let keys = Privacy::new(requests).signing_keys()?;
     let found = rows::drill(view, number)?.and_then(|drill| Some((drill.end.clone()?, drill)));
     let ((ended_at, result), drill) =
         found.ok_or(Error::Invalid { field: "number", why: Phrase("request-no-such-drill") })?;

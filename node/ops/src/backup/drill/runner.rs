@@ -174,15 +174,16 @@ impl Drills {
     }
 
     async fn start_due_drill(&self) -> Option<()> {
-        let (settings, requests) = (&self.0.settings, self.requests());
+        let settings = &self.0.settings;
+        let requests = self.requests();
         let is_quiet_hour = self.0.images.peers().bandwidth().minute().minutes() / 60 == settings.hour;
         if !settings.monthly || !is_quiet_hour || self.0.sender.archiver().status().state != ArchiveState::Running {
             return None;
         }
         // Catch up first, because another unit may just have run the due drill.
         requests.catch_up_committed().await.ok()?;
-        let (drills, now) =
-            (rows::drills(requests.state(), DRILLS_READ_MAX).ok()?, requests.consensus().cluster_time());
+        let drills = rows::drills(requests.state(), DRILLS_READ_MAX).ok()?;
+        let now = requests.consensus().cluster_time();
         if drills.first().is_some_and(|last| last.verdict(now).is_none()) {
             return None;
         }
@@ -224,11 +225,15 @@ impl Drills {
         current: RunningDrill,
         child: &mut Option<Child>,
     ) -> Result<Vec<DrillMeasurement>, DrillError> {
-        let (requests, scenario, directory) = (self.requests().clone(), current.scenario, self.0.data.drill());
+        let requests = self.requests().clone();
+        let scenario = current.scenario;
+        let directory = self.0.data.drill();
         let started_at = requests.consensus().cluster_time();
-        let (images, stage) = (self.0.images.clone(), directory.join("stage"));
+        let images = self.0.images.clone();
+        let stage = directory.join("stage");
         let preparing = blocking(move || {
-            let (requests, store) = (images.requests(), images.chunks().store());
+            let requests = images.requests();
+            let store = images.chunks().store();
             let is_reachable = |id: &ChunkId| {
                 let is_held = || store.is_some_and(|store| store.directory().held(id).is_some());
                 rows::is_chunk_lost(requests.state(), *id).is_ok_and(|is_lost| !is_lost)
@@ -243,12 +248,14 @@ impl Drills {
         });
         let ((samples, chunks), stage) = preparing.await??;
 
-        let (disaster, began) = (Disaster { sender: &self.0.sender, peers: &self.0.peers, stage }, Instant::now());
+        let disaster = Disaster { sender: &self.0.sender, peers: &self.0.peers, stage };
+        let began = Instant::now();
         let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
         let (places, chunks_time) = disaster.prepare(scenario, current.backup, &chunks).await?;
         let watch =
             FetchTimes { started_at, rows_ms: millis(began.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
-        let (has_all_images, undoes_a_day) = (scenario.reads_a_backup(), scenario == DrillScenario::Deletion);
+        let has_all_images = scenario.reads_a_backup();
+        let undoes_a_day = scenario == DrillScenario::Deletion;
         let erased =
             rows::erased_keys(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
         let is_rotated = !rows::cluster_signing_keys(requests.state())?.is_empty();
@@ -306,7 +313,8 @@ impl Drills {
             Err(DrillError::Failed(why)) => (DrillVerdict::Failed, why, Vec::new()),
             Err(DrillError::Stopped(why)) => (DrillVerdict::Stopped, why.into(), Vec::new()),
         };
-        let (finding, message) = (why.english(), encode_text(&why).map(Into::into));
+        let finding = why.english();
+        let message = encode_text(&why).map(Into::into);
         info!(number, ?verdict, finding, "a drill ended");
         let result = DrillResult { verdict, finding, rpo_goal_ms, rto_goal_ms, measures, message };
         let propose = async || {

@@ -13,14 +13,16 @@ use plantao_proto::admin::v1;
 pub(super) const LISTED_MAX: usize = 1_000;
 
 pub(super) fn outbox(requests: &Requests, node: &NodeIdentity) -> Result<v1::GetOutboxResponse, Error> {
-    let (report, view) = (OutboxRequests::new(requests).outbox_report()?, &**requests.state());
+    let report = OutboxRequests::new(requests).outbox_report()?;
+    let view = &**requests.state();
     let mirror = match report.mirror {
         MirrorState::None => v1::MirrorState::Unspecified,
         MirrorState::InSync => v1::MirrorState::Whole,
         MirrorState::Failing => v1::MirrorState::Failing,
     };
     let items = rows::pending_items(view, None, None, LISTED_MAX)?;
-    let (links, members) = (requests.consensus().reachability(), requests.consensus().status().members);
+    let links = requests.consensus().reachability();
+    let members = requests.consensus().status().members;
     let may_have_work = |node| links.silent_for(node).is_some() || links.nodes_with_undelivered_work().contains(&node);
     let elsewhere = members.into_iter().filter(|one| one.member.keyed && may_have_work(one.id));
     Ok(v1::GetOutboxResponse {

@@ -97,7 +97,9 @@ async fn reference_proofs(
         }
         let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
         let claims: Vec<NodeId> = claims.map(|(node, _)| *node).collect();
-        let (id, copy_source, places) = (*id, Arc::clone(copy_source), Arc::clone(&places));
+        let id = *id;
+        let copy_source = Arc::clone(copy_source);
+        let places = Arc::clone(&places);
         fetching.spawn(async move {
             let _place = places.acquire().await;
             (id, proof_from_bytes(&*copy_source, &nonce, id, &claims).await)

@@ -200,7 +200,8 @@ fn image_copies(
 ) -> ObjectCopies {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let copies = image.placement.iter().filter_map(|node| {
-        let (told, known) = (told.get(node)?, facts.nodes.get(node)?);
+        let told = told.get(node)?;
+        let known = facts.nodes.get(node)?;
         let oldest = |held: &HeldReport| {
             let ages = image.chunks.iter().filter_map(|id| held.partitions.get(usize::from(partition_of(id))));
             ages.map(|part| part.oldest_check_age).max().unwrap_or_default()

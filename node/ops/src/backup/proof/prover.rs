@@ -328,7 +328,9 @@ impl ImageProver {
     ) -> Result<BTreeMap<ImageId, IncompleteImage>, ProveError> {
         let mut short: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
         for (node, one) in inventories {
-            let (node, missing, state) = (*node, one.missing.clone(), Arc::clone(&self.state));
+            let node = *node;
+            let missing = one.missing.clone();
+            let state = Arc::clone(&self.state);
             let read = move || {
                 let gap_of = |id: ChunkId| expected::describe_missing_chunk(&*state, node, id).map(|gap| (id, gap));
                 missing.into_iter().map(gap_of).collect::<Result<Vec<_>, _>>()

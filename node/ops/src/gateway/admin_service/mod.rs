@@ -16,8 +16,8 @@ use tonic::{Code, Request, Response, Status};
 impl rpc::admin::DoorService for Gateway {
     async fn open_door(&self, request: Request<v1::OpenDoorRequest>) -> Result<Response<v1::OpenDoorResponse>, Status> {
         let operator = self.requests().operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
-        let (this, open_request) =
-            (self.clone(), convert::open_request(request.into_inner()).map_err(|error| status(&error))?);
+        let this = self.clone();
+        let open_request = convert::open_request(request.into_inner()).map_err(|error| status(&error))?;
         // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_gateway(operator, open_request)).await });
         let opened = opening

@@ -22,7 +22,8 @@ pub(super) fn web_app_response(gateway: &Gateway, known_revision: u64) -> Result
         let is_open = gateway.row()?.is_some_and(|row| row.is_open);
         return if is_open { Err(Error::Busy) } else { Ok(v1::ReportPageResponse { now_ms, ..Default::default() }) };
     };
-    let (row, (secrets, _)) = (&open.row, open.secrets.as_ref().ok_or(Error::Busy)?);
+    let row = &open.row;
+    let (secrets, _) = open.secrets.as_ref().ok_or(Error::Busy)?;
     // Each change of the row encrypts the secrets again, so a hash of the ciphertext serves as a revision.
     let revision = digest::of_bytes(&row.secrets.0).first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1));
     let gateway_mark = gateway.config_fingerprint();
@@ -60,7 +61,8 @@ pub(super) fn admission(gateway: &Gateway, admission: Admission) -> Result<v1::A
         Admission::Suspended => only(v1::Admission::Suspended),
         Admission::Granted(Browser { node, .. }) | Admission::WebAppMoved(Browser { node, .. }) => {
             let has_moved = matches!(admission, Admission::WebAppMoved(_));
-            let (view, node_name) = (&**gateway.requests().state(), node_name(gateway, node)?);
+            let view = &**gateway.requests().state();
+            let node_name = node_name(gateway, node)?;
             let served = rows::home_unit(view, node)?.map(|unit| rows::unit(view, unit)).transpose()?.flatten();
             v1::AdmitBrowserResponse {
                 unit: served.map_or_else(|| node_name.clone(), |unit| unit.slug),

@@ -116,7 +116,9 @@ impl rpc::public::BrowserService for Gateway {
         &self,
         request: Request<v1::ExcuseDeviceRequest>,
     ) -> Result<Response<v1::ExcuseDeviceResponse>, Status> {
-        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let who = caller(&request)?;
+        let message = request.get_ref();
+        let requests = self.requests();
         let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
             .map_err(to_status)?;
         let draft = convert::excuse_draft(message).map_err(to_status)?;
@@ -131,7 +133,9 @@ impl rpc::public::BrowserService for Gateway {
         &self,
         request: Request<v1::JudgeBrowsersRequest>,
     ) -> Result<Response<v1::JudgeBrowsersResponse>, Status> {
-        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let who = caller(&request)?;
+        let message = request.get_ref();
+        let requests = self.requests();
         let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
             .map_err(to_status)?;
         let draft = convert::judge_draft(message).map_err(to_status)?;

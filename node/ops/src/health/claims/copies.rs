@@ -12,13 +12,15 @@ use plantao_node_rules::security::computers::{ComputerBackupState as Backups, ro
 use plantao_node_rules::{ClusterTime, rows};
 
 pub(super) fn judge_restorability(requests: &Requests) -> Result<Vec<JudgedClaim>, Error> {
-    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
     let whole_at = |at: ClusterTime| ClaimState::from_evidence(Claim::Restorable, duration(now.millis() - at.millis()));
     let about = |name: &str, state| JudgedClaim::new(Claim::Restorable, 0, name, state);
     let copies = Backup::all(view, now)?;
     let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.with([])))));
     for copy in &copies {
-        let (name, left_ms) = (copy.display_name(&copies), copy.due_ms() - now.millis());
+        let name = copy.display_name(&copies);
+        let left_ms = copy.due_ms() - now.millis();
         let since_backup = |state| JudgedClaim { lasting: duration(copy.age_ms()), ..about(&name, state) };
         judged.push(match (copy.faults(&name).into_iter().next(), copy.recent_trial_age_ms()) {
             (Some(fault), _) if copy.row.failure.is_some() => about(&name, Fails(fault)),

@@ -39,7 +39,8 @@ impl Claims {
                 Some((_, last)) if last.at_risk > 0 => rest,
                 _ => COUNT_EVERY,
             };
-            let (state, started_at) = (Arc::clone(self.requests().state()), Instant::now());
+            let state = Arc::clone(self.requests().state());
+            let started_at = Instant::now();
             let counting = async move {
                 let count = move || Some(AtRiskCount { at_risk: at_risk(&*state, &holders).ok()?, holders });
                 blocking(count).await.ok()?

@@ -106,7 +106,8 @@ impl Claims {
 
     /// Judges all claims, in the order in which reports show them.
     pub(crate) fn all(&self) -> Result<Vec<JudgedClaim>, Error> {
-        let (status, mut judged) = (self.consensus().status(), self.server_claims()?);
+        let status = self.consensus().status();
+        let mut judged = self.server_claims()?;
         judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_spare(&status)?));
         let units = self.0.parts.gateway.readiness()?.into_iter();
         judged.extend(
@@ -134,7 +135,8 @@ impl Claims {
 
     /// Judges for each server whether it saves writes, is reachable, and can send e-mail.
     pub(crate) fn server_claims(&self) -> Result<Vec<JudgedClaim>, Error> {
-        let (consensus, status) = (self.consensus(), self.consensus().status());
+        let consensus = self.consensus();
+        let status = self.consensus().status();
         let links = links::known_links(consensus, &status);
         let servers = self.servers(&status, &links)?;
         let is_somebody_silent = servers.iter().any(|(_, computer)| computer.signs.is_none());
@@ -273,10 +275,8 @@ impl Claims {
     /// Whether a notice has waited too long. A mail server may accept every check, and refuse every message.
     /// A message from a time without a majority is only late.
     fn has_stuck_mail(&self) -> Result<bool, Error> {
-        let (condition, due) = (
-            self.0.parts.outages.condition(),
-            time_before(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE),
-        );
+        let condition = self.0.parts.outages.condition();
+        let due = time_before(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE);
         let is_stuck =
             |notice: &Notice| notice.at < due && notice.former_mail.is_none() && notice.done_recipients.is_none();
         Ok(condition.is_confirmed
@@ -309,8 +309,10 @@ impl Claims {
     }
 
     fn judge_spare(&self, status: &RaftStatus) -> Result<ClaimState, Error> {
-        let (consensus, links) = (self.consensus(), links::known_links(self.consensus(), status));
-        let (servers, topology) = (self.servers(status, &links)?, self.topology(status, &links)?);
+        let consensus = self.consensus();
+        let links = links::known_links(self.consensus(), status);
+        let servers = self.servers(status, &links)?;
+        let topology = self.topology(status, &links)?;
         let voters = || servers.iter().filter(|(member, _)| member.voter).map(|(_, voter)| voter);
         if voters().count() < 3 {
             return Ok(ClaimState::Fails(causes::FEW_VOTERS.with([])));
@@ -337,7 +339,8 @@ impl Claims {
 
     /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
     fn judge_same_data(&self, status: &RaftStatus) -> ClaimState {
-        let (chains, name) = (self.consensus().digest_comparer(), |node| links::name(status, node));
+        let chains = self.consensus().digest_comparer();
+        let name = |node| links::name(status, node);
         let is_suspended = self.consensus().rollback_detector().suspension().is_some();
         if let Some(peer) = chains.undecided_peers().into_iter().find(|_| !is_suspended) {
             return ClaimState::Fails(
@@ -357,7 +360,8 @@ impl Claims {
 
     /// The rows say whether a unit has a lock. The unit itself checks its key files, and reports any that are on a disk.
     fn judge_lock(&self, status: &RaftStatus, unit: &MemberStatus) -> Result<ClaimState, Error> {
-        let (view, node) = (self.requests().view(), NodeId(unit.id));
+        let view = self.requests().view();
+        let node = NodeId(unit.id);
         if lock::rows::lock(view, node)?.is_none() {
             let unlocked = causes::UNLOCKED.with([&unit.member.name]).about(unit.id, &unit.member.name);
             let joined_at = rows::node(view, node)?.map(|row| row.joined_at).unwrap_or_default();

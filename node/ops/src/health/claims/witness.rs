@@ -77,7 +77,8 @@ impl Claims {
 
     fn storage_signs(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(Sign, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
-        let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
+        let consensus = self.consensus();
+        let leader = self.consensus().status().leader;
         if self.0.parts.outages.condition().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
         }
@@ -107,7 +108,8 @@ impl Claims {
     }
 
     fn web_apps(&self) -> [(Sign, bool); 5] {
-        let (web_apps, own) = (self.web_app_reachability(), self.0.parts.web_apps.own_address(self.consensus().node()));
+        let web_apps = self.web_app_reachability();
+        let own = self.0.parts.web_apps.own_address(self.consensus().node());
         let all =
             |is: fn(&Reachability) -> bool| web_apps.iter().all(|(_, web_app_reachability)| is(web_app_reachability));
         let is_lost = |(address, web_app_reachability): &(String, Reachability)| {

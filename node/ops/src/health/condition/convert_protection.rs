@@ -24,8 +24,10 @@ use std::time::Duration;
 const STARTUP_SILENCE_WINDOW: Duration = Duration::from_secs(10);
 
 pub(super) fn protection(todo: &Todo, report: &TodoReport) -> Checked<v1::GetProtectionResponse> {
-    let (consensus, facts) = (todo.requests.consensus(), &report.facts);
-    let (now, known) = (consensus.cluster_time(), links::known_links(consensus, &consensus.status()));
+    let consensus = todo.requests.consensus();
+    let facts = &report.facts;
+    let now = consensus.cluster_time();
+    let known = links::known_links(consensus, &consensus.status());
     let backups = Backup::all(todo.requests.view(), now)?;
     let lines = facts.lines().into_iter().map(|line| v1::ProtectionLine {
         topic: line.topic.to_owned(),
@@ -66,7 +68,8 @@ fn item(item: &TodoEntry) -> v1::ProtectionLine {
         Urgency::Risk => ProtectionUrgency::Risk,
         Urgency::Limit => ProtectionUrgency::Limit,
     };
-    let ((topic, answer), task) = (item.for_owner(), item.kind.task);
+    let (topic, answer) = item.for_owner();
+    let task = item.kind.task;
     let TodoItem { id, code, nodes, remedy, accepted_because: detail, .. } = item.wire.clone();
     let (button, link) = task.button.unwrap_or_default();
     v1::ProtectionLine {
@@ -91,17 +94,21 @@ fn site_reports(
     known: &[Link],
     now: ClusterTime,
 ) -> Checked<Vec<v1::ProtectionPlace>> {
-    let (view, consensus, condition) = (todo.requests.view(), todo.requests.consensus(), todo.outages.condition());
-    let (status, policy) = (consensus.status(), todo.requests.leadership_policy()?);
-    let (topology, leader) =
-        (todo.collector.about().claims.topology(&status, known)?, status.leader.filter(|_| condition.is_confirmed));
+    let view = todo.requests.view();
+    let consensus = todo.requests.consensus();
+    let condition = todo.outages.condition();
+    let status = consensus.status();
+    let policy = todo.requests.leadership_policy()?;
+    let topology = todo.collector.about().claims.topology(&status, known)?;
+    let leader = status.leader.filter(|_| condition.is_confirmed);
     let has_successor = leader.is_some_and(|leader| topology.survives(leader)) && !policy.is_paused(now);
     let outages = rows::outages(view, todo.protection.last_30_days().start)?;
     let switched_off = stoppages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
     let units_off = Vec::from_iter(switched_off.iter().map(|one| one.during));
     let measured_since = level_reached_at(view, LEVEL_4)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
     let place = |heard: &MemberFindings| {
-        let (node, leads) = (NodeId(heard.node), leader == Some(heard.node));
+        let node = NodeId(heard.node);
+        let leads = leader == Some(heard.node);
         let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
         let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
         let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
@@ -198,7 +205,8 @@ fn copy(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy {
 fn link_pairs(known: &[Link]) -> Vec<v1::ProtectionLink> {
     let mut link_pairs = BTreeMap::new();
     for link in known {
-        let (one_node_id, other_node_id) = (link.from.min(link.to), link.from.max(link.to));
+        let one_node_id = link.from.min(link.to);
+        let other_node_id = link.from.max(link.to);
         let first = v1::ProtectionLink { one_node_id, other_node_id, works: true, relay_node_id: 0 };
         let pair = link_pairs.entry((one_node_id, other_node_id)).or_insert(first);
         pair.works &= link.reachable;

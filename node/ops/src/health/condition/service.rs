@@ -38,10 +38,12 @@ impl rpc::public::ConditionService for ConditionServices {
             web_app.check_is_web_app().map_err(to_status)?;
             web_apps.record_call(&request.get_ref().page_address, &web_app.leaf.identity.to_string());
         }
-        let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
+        let condition = self.outages.condition();
+        let consensus = self.requests.consensus();
         let others =
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
-        let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
+        let after = request.get_ref().changes_after;
+        let index = consensus.progress().index;
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_web_app().is_ok();
         let mut outdated = follows
             .then(|| Agenda::new(&self.requests).changed_pages(after, index))
@@ -53,7 +55,8 @@ impl rpc::public::ConditionService for ConditionServices {
             unit_id: unit.as_bytes().to_vec().into(),
             hours: hours.into_iter().collect(),
         });
-        let (is_forwarded, own_disk) = (self.web_apps.is_none(), consensus.disk_fault(self.node.node.0));
+        let is_forwarded = self.web_apps.is_none();
+        let own_disk = consensus.disk_fault(self.node.node.0);
         let removed = !is_forwarded && self.todo.deadlines.locks.has_left();
         let mut outbox = plantao_node_clinic::pending::convert::condition(&self.requests).map_err(to_status)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.

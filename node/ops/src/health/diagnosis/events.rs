@@ -134,7 +134,8 @@ fn own_node(about: &NodeComponents) -> (u64, String) {
 
 fn observe(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> Observation {
     let FindingParts { requests, about, chunk_maintenance, .. } = &*findings.parts;
-    let (status, now) = (requests.consensus().status(), Instant::now());
+    let status = requests.consensus().status();
+    let now = Instant::now();
     log_ages.record(now, status.last_index);
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let links = requests.consensus().reachability().links(&voters, now);

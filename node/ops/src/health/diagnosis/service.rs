@@ -106,7 +106,8 @@ impl rpc::admin::HealthService for HealthServices {
     type WatchEventsStream = ReceiverStream<Result<v1::WatchEventsResponse, Status>>;
 
     async fn get_health(&self, _: Request<v1::GetHealthRequest>) -> Result<Response<v1::GetHealthResponse>, Status> {
-        let (findings, status) = (&self.parts.findings, self.parts.findings.parts.requests.consensus().status());
+        let findings = &self.parts.findings;
+        let status = self.parts.findings.parts.requests.consensus().status();
         let voter = status.member(status.node).is_some_and(|member| member.voter);
         let report = findings.report().map_err(|error| status_of(&error))?;
         let mut faults = Vec::from_iter(findings.open_faults(&report).into_iter().map(Finding::wire));
@@ -130,7 +131,8 @@ impl rpc::admin::HealthService for HealthServices {
     }
 
     async fn diagnose(&self, _: Request<v1::DiagnoseRequest>) -> Result<Response<v1::DiagnoseResponse>, Status> {
-        let (parts, started_at) = (&self.parts.findings.parts, Instant::now());
+        let parts = &self.parts.findings.parts;
+        let started_at = Instant::now();
         parts.survey.refresh(false).await;
         let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
         let staff = parts.about.gateway.check_failover().map_err(|error| status_of(&error))?;

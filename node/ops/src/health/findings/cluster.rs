@@ -150,7 +150,8 @@ fn check_stoppage(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
 
 fn check_quorum(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
     let Some(leader) = cluster.leader.map(|leader| cluster.name_of(leader)) else { return };
-    let (voters, sound) = (cluster.voters().count(), cluster.voters().filter(|voter| voter.is_healthy).count());
+    let voters = cluster.voters().count();
+    let sound = cluster.voters().filter(|voter| voter.is_healthy).count();
     // During a cut, a relay is part of that fault and not of the layout.
     let relay = cluster.relays.first().filter(|_| cluster.links.iter().all(|link| !link.is_cut));
     found.push(match relay.map(|relay| (cluster.name_of(relay.node), &relay.cut_off_nodes)) {
@@ -162,7 +163,8 @@ fn check_quorum(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
 }
 
 fn voters(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
-    let (count, spare) = (cluster.voters().count(), cluster.spare.unwrap_or(0));
+    let count = cluster.voters().count();
+    let spare = cluster.spare.unwrap_or(0);
     let is_well = |voter: &MemberFacts| voter.is_healthy && voter.is_heard;
     found.push(if cluster.voters().all(is_well) { VOTERS_OK } else { VOTERS_UNWELL }.with([&count, &spare]));
     let learner = cluster.members.iter().find(|member| !member.is_voter && member.is_heard);
@@ -255,7 +257,8 @@ pub(super) fn listener_test_command(address: &str) -> String {
 }
 
 fn check_clocks(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
-    let (limit, mut widest) = (cluster.clock_skew_max, (cluster.members.len() <= 1).then_some(Duration::ZERO));
+    let limit = cluster.clock_skew_max;
+    let mut widest = (cluster.members.len() <= 1).then_some(Duration::ZERO);
     for member in &cluster.members {
         let Some((offset_ms, uncertainty)) = member.clock else { continue };
         // The part of the offset that latency could explain does not count.
@@ -293,7 +296,8 @@ fn check_identities(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
         }
     });
     for refused in &cluster.refused {
-        let (name, at) = (cluster.name_of(refused.node), &refused.address);
+        let name = cluster.name_of(refused.node);
+        let at = &refused.address;
         found.push(match &refused.objection {
             Objection::RolledBack(_) => OLD_COPY_REFUSED.with([&name, at, &rejoin(refused.node, cluster.own_id)]),
             Objection::Twice { address } => TWIN_REFUSED.with([&name, &address, &at]),

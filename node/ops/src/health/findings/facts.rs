@@ -98,9 +98,11 @@ pub(super) struct ArchiveFacts {
 impl NodeFacts {
     pub(super) fn collect(parts: &FindingParts, status: &RaftStatus) -> Result<Self, Error> {
         let FindingParts { requests, about, chunk_maintenance, survey, .. } = parts;
-        let (view, consensus, now_ms) = (requests.view(), requests.consensus(), requests.clock().now().millis());
-        let (outbox, journal) =
-            (OutboxRequests::new(requests).outbox_report()?, *requests.journal().backlog().borrow());
+        let view = requests.view();
+        let consensus = requests.consensus();
+        let now_ms = requests.clock().now().millis();
+        let outbox = OutboxRequests::new(requests).outbox_report()?;
+        let journal = *requests.journal().backlog().borrow();
         let archive = about.archiver.status();
         let mut stores = plantao_node_rules::ops::members::rows::stores(view, None, PAGE_ROWS_MAX)?;
         stores.retain(|(_, row)| row.retired_at.is_none());
@@ -230,14 +232,17 @@ impl ClusterFacts {
         FindingParts { requests, about, outages, survey, .. }: &FindingParts,
         status: &RaftStatus,
     ) -> Result<Self, Error> {
-        let (consensus, claims, condition) = (requests.consensus(), &about.claims, outages.condition());
-        let (links, nodes) = (links::known_links(consensus, status), requests.nodes()?);
+        let consensus = requests.consensus();
+        let claims = &about.claims;
+        let condition = outages.condition();
+        let links = links::known_links(consensus, status);
+        let nodes = requests.nodes()?;
         let ids = status.members.iter().map(|member| member.id);
         let low_disks = BTreeSet::from_iter(consensus.disk_space().low_nodes(status.node, ids, Instant::now()));
         let member = |one: &MemberStatus| {
             let description = nodes.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| &row.description);
-            let (signs, is_silent) =
-                (claims.signs(status, one.id), consensus.reachability().silent_for(one.id).is_some());
+            let signs = claims.signs(status, one.id);
+            let is_silent = consensus.reachability().silent_for(one.id).is_some();
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
             let keeps_up = signs.is_none_or(|signs| signs.has(Sign::CanStore));
@@ -301,7 +306,8 @@ impl ClusterFacts {
 
 /// Whether the lease of the node's certificate has lapsed.
 fn has_lapsed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
-    let (clock, ending) = (rows::lease_clock(view)?, format!("/node/{node}"));
+    let clock = rows::lease_clock(view)?;
+    let ending = format!("/node/{node}");
     let mut own = rows::certificates(view)?;
     own.retain(|row| row.certificate.lease == Lease::Node && row.certificate.identity.ends_with(&ending));
     let validities = Vec::from_iter(own.iter().map(|row| row.validity(&clock)));

@@ -73,7 +73,8 @@ impl Findings {
 
     /// Judges all claims, and makes all checks.
     pub(crate) fn report(&self) -> Result<Arc<FindingsReport>, Error> {
-        let (about, claims) = (&self.parts.about, self.parts.about.claims.all()?);
+        let about = &self.parts.about;
+        let claims = self.parts.about.claims.all()?;
         let mut all = if self.parts.has_explanations { self.checks()? } else { Vec::new() };
         for one in all.iter_mut().filter(|one| one.kind.scope == Scope::Unspecified && one.node == 0) {
             (one.node, one.subject) = (about.node.node.0, about.node.name.clone());
@@ -108,7 +109,8 @@ impl Findings {
     }
 
     fn checks(&self) -> Result<Vec<Finding>, Error> {
-        let (FindingParts { requests, about, survey, .. }, mut found) = (&*self.parts, Vec::new());
+        let FindingParts { requests, about, survey, .. } = &*self.parts;
+        let mut found = Vec::new();
         let status = requests.consensus().status();
         node::check(&facts::NodeFacts::collect(&self.parts, &status)?, &mut found);
         cluster::check(&facts::ClusterFacts::collect(&self.parts, &status)?, &mut found);

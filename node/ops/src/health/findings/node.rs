@@ -116,7 +116,8 @@ pub(super) fn check(node: &NodeFacts, found: &mut Vec<Finding>) {
 /// The last third of a certificate's life is for renewing it. The limits are shares, because some certificates live only for days.
 fn check_expiry(NodeFacts { certificate, now_seconds, .. }: &NodeFacts) -> Finding {
     let left = certificate.not_after.saturating_sub(*now_seconds);
-    let (days, third) = (left / DAY_SECONDS, certificate.not_after.saturating_sub(certificate.renewal_due));
+    let days = left / DAY_SECONDS;
+    let third = certificate.not_after.saturating_sub(certificate.renewal_due);
     match left {
         ..0 => CERTIFICATE_EXPIRED.with([]),
         _ if !certificate.is_renewal_due(*now_seconds) => CERTIFICATE_OK.with([&days]),

@@ -64,7 +64,8 @@ kinds! {
 }
 
 pub(super) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), Error> {
-    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
     found.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.with([])));
     let emergencies = People::new(requests).unreviewed_emergencies()?.len();
     found.extend((emergencies > 0).then(|| EMERGENCIES.with([&emergencies])));
@@ -82,9 +83,10 @@ pub(super) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(),
 
 /// A node that joined after the keys changed counts its time to purge from when it joined.
 fn is_purge_overdue(requests: &Requests) -> Result<bool, ViewFault> {
-    let (view, now) = (requests.view(), requests.consensus().cluster_time());
-    let (wanted, joined_at) =
-        (purge::requested(view)?, rows::node(view, requests.node())?.map_or(now, |row| row.joined_at));
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
+    let wanted = purge::requested(view)?;
+    let joined_at = rows::node(view, requests.node())?.map_or(now, |row| row.joined_at);
     let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.max(joined_at).millis()) > PURGE_OVERDUE_MS;
     Ok(is_overdue && purge::last_purge(view, requests.node())?.number < wanted.requested)
 }

@@ -27,7 +27,8 @@ kinds! {
 }
 
 pub(super) fn add_access_tasks(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
-    let (view, now) = (requests.view(), requests.time_of_day()?);
+    let view = requests.view();
+    let now = requests.time_of_day()?;
     add_orphaned_keys(found, view)?;
     let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
     found.extend((count > 0).then(|| PROGRAM_SECRETS.with([&count])));
@@ -50,14 +51,17 @@ pub(super) fn add_access_tasks(found: &mut Vec<Finding>, requests: &Requests) ->
 /// Adds the programs' keys that were made by an operator who no longer has a certificate. The operator's certificate on a server
 /// leaves with that server, whose own item covers a theft.
 fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
-    let (all, clock, staying) = (rows::certificates(view)?, rows::lease_clock(view)?, layout::staying_sites(view)?);
+    let all = rows::certificates(view)?;
+    let clock = rows::lease_clock(view)?;
+    let staying = layout::staying_sites(view)?;
     let (valid, ended): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.validity(&clock) == Validity::Valid);
     let mut gone = rows::every_node(view)?;
     gone.retain(|(node, _)| !staying.contains_key(node));
     let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.kind();
     let short = |row: &CertificateRow| row.certificate.identity.splitn(5, '/').last().unwrap_or_default().to_owned();
     for maker in ended.into_iter().filter(|row| kind(row) == Some(Kind::Operator)) {
-        let (name, actor) = (maker.certificate.identity.rsplit('/').next(), maker.actor());
+        let name = maker.certificate.identity.rsplit('/').next();
+        let actor = maker.actor();
         let is_of_server = gone.iter().any(|(_, node)| Some(node.description.name.as_str()) == name);
         if is_of_server || valid.iter().any(|row| row.certificate.identity == maker.certificate.identity) {
             continue;

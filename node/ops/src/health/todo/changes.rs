@@ -33,12 +33,14 @@ pub(super) fn add_move_tasks(found: &mut Vec<Finding>, requests: &Requests) -> R
     people
         .retain(|row| row.ended_at.is_none() && row.units.iter().all(|unit| retired.iter().any(|(id, _)| id == unit)));
     for (unit, row) in &retired {
-        let (slug, count) = (&row.slug, people.iter().filter(|person| person.units.contains(unit)).count());
+        let slug = &row.slug;
+        let count = people.iter().filter(|person| person.units.contains(unit)).count();
         found.extend((count > 0).then(|| RETIRED_PEOPLE.with([slug, &count])));
         add_step(found, view, RETIRED_THINGS.with([slug]), row.retired_at.unwrap_or_default())?;
     }
     for one in requests.consensus().status().members {
-        let (node, name) = (NodeId(one.id), &one.member.name);
+        let node = NodeId(one.id);
+        let name = &one.member.name;
         let home = rows::home_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
             found.push(RETIRED_SERVER.with([&unit.slug, name]).about(one.id, name));
@@ -68,11 +70,15 @@ pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
 
 /// Lists everything that has a holder, for the runbooks. The text is in Portuguese, and has no secret.
 pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
-    let (view, now, mut all) = (requests.view(), requests.consensus().cluster_time(), BTreeSet::new());
+    let view = requests.view();
+    let now = requests.consensus().cluster_time();
+    let mut all = BTreeSet::new();
     all.extend(rows::cluster(view)?.map(|row| format!("Objeto: chave de recuperação nº {}", row.epoch)));
     all.extend(["Objeto: pendrive da autoridade certificadora", "Objeto: pendrive de reserva"].map(str::to_owned));
     for one in requests.consensus().status().members {
-        let (node, name, address) = (NodeId(one.id), &one.member.name, &one.member.peer_address);
+        let node = NodeId(one.id);
+        let name = &one.member.name;
+        let address = &one.member.peer_address;
         let (web_app, _) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
         let web_app = web_app
             .split_whitespace()

@@ -132,7 +132,8 @@ pub(super) fn add_deadlines(
     for (one, days) in
         of_outage.map(|one| (one, 1)).chain(deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7)))
     {
-        let (topic, left_ms) = (one.id.split('.').next().unwrap_or_default(), one.at_ms - now.millis());
+        let topic = one.id.split('.').next().unwrap_or_default();
+        let left_ms = one.at_ms - now.millis();
         if (0..one.notice_ms * if one.notice_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
             let (what, rest) =
                 plantao_messages::deadlines::split_with_time(lang, &one.text, &deadlines.format_time(lang, one.at_ms));
@@ -247,7 +248,8 @@ pub(super) fn add_step(
 /// After a rotation or a restore, these steps happen on the operator's computer or at a provider. Nobody could tick them off
 /// before `since`.
 fn add_manual_steps(found: &mut Vec<Finding>, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
-    let (exposure_ended_at, restored_at) = (exposure_ended_at(view)?, restored_at(view)?);
+    let exposure_ended_at = exposure_ended_at(view)?;
+    let restored_at = restored_at(view)?;
     let steps = [
         (CA_DRIVE, last_rotation(view)?),
         (OTHER_SECRETS, exposure_ended_at),

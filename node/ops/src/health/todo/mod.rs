@@ -92,7 +92,8 @@ impl Todo {
         let members_findings = self.collector.query_all(reader == TodoReader::Prometheus).await;
         let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
         let outcome = self.copy_proof_for(reader, &members_findings, is_complete).await;
-        let (has_proof_ended, proof) = (outcome.is_some(), outcome.flatten());
+        let has_proof_ended = outcome.is_some();
+        let proof = outcome.flatten();
         let lang = match reader {
             TodoReader::Operator(lang) => lang,
             TodoReader::Owner => Lang::PtBr,

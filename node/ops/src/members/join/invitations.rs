@@ -81,7 +81,8 @@ impl Invitations {
                 .map_err(|fault| localized_status(tonic::Code::InvalidArgument, fault))?;
         }
         let now = Instant::now();
-        let (mut all, expires_at) = (self.open(), now + INVITATION_TTL);
+        let mut all = self.open();
+        let expires_at = now + INVITATION_TTL;
         let mut open = match all.remove(&*invite.key) {
             Some(open) => Invitation { expires_at, invite, ..open },
             None if all.len() >= OPEN_MAX => return Err(Status::resource_exhausted("too many invitations are open")),

@@ -150,8 +150,8 @@ impl rpc::peer::JoinService for JoinServer {
             convert::redeem_command(node)?;
         }
         let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
-        let (needs_recovery_key, now_ms) =
-            (answer.keyed && self.lacks_root_key(), self.requests.clock().now().millis());
+        let needs_recovery_key = answer.keyed && self.lacks_root_key();
+        let now_ms = self.requests.clock().now().millis();
         let format_level = self.requests.level().unwrap_or_default();
         Ok(Response::new(v1::ApplyResponse {
             needs_paper: needs_recovery_key,
@@ -234,7 +234,8 @@ impl rpc::admin::InvitationService for JoinServer {
                 v1::JoinRequest::decode(node).map_err(|_| Status::invalid_argument("node: not as it was sent"))?;
             self.redeem(v1::JoinRequest { token, ..node }).await?
         };
-        let (node_id, needs_recovery_key) = (joined.node_id, joined.keyed && self.lacks_root_key());
+        let node_id = joined.node_id;
+        let needs_recovery_key = joined.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
         let answer =
             v1::ApplyResponse { joined: Some(joined), needs_paper: needs_recovery_key, now_ms, ..Default::default() };

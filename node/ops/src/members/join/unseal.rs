@@ -59,7 +59,8 @@ pub async fn fetch_root_key(
 
 impl RootKeyPeers {
     async fn unseal(self, options: RootSlotOptions) {
-        let (consensus, mut has_logged) = (self.requests.consensus(), false);
+        let consensus = self.requests.consensus();
+        let mut has_logged = false;
         loop {
             sleep(PAUSE).await;
             let members = consensus.status().members;

@@ -76,7 +76,8 @@ pub fn membership_of_state(bytes: &[u8]) -> Result<Option<OfflineMembership>, se
 /// The newest membership among the last entries after `applied`: after a crash, only the log may name a recent member.
 /// An entry that cannot be read ends the search; Raft reports it when it reads the same entries.
 pub async fn unapplied_membership(log: &RaftLog, applied: Option<EntryId>) -> Option<OfflineMembership> {
-    let (end, mut newest) = (log.state().next_index(), None);
+    let end = log.state().next_index();
+    let mut newest = None;
     let mut next = applied.map_or(0, |id| id.index + 1).max(end.saturating_sub(UNAPPLIED_READ_MAX));
     while next < end
         && let Ok(entries) = log.read(next..end, Some(READ_BYTES)).await

@@ -108,7 +108,8 @@ pub fn snapshot_distance(snapshot_entries: u64, rows: u64, node: u64) -> u64 {
 /// `snapshot_entries` is the minimum [`snapshot_distance`]. A quarter as many entries stay in the log after a snapshot.
 fn unvalidated_config(cluster_name: &str, timers: Timers, priority: ElectionPriority, snapshot_entries: u64) -> Config {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-    let (min, max) = (millis(timers.election_min()), millis(timers.election_max()));
+    let min = millis(timers.election_min());
+    let max = millis(timers.election_max());
     Config {
         cluster_name: cluster_name.to_owned(),
         heartbeat_interval: millis(timers.heartbeat()),

@@ -187,7 +187,8 @@ impl HelloRound {
 /// Fetches and saves the peers' progress when this node stops. After a restart, this node then detects any peer that was rolled
 /// back to before the stop.
 pub async fn announce_stop(consensus: &Consensus, identity: LocalIdentity, channels: &PeerChannels) {
-    let (status, rollback_detector) = (consensus.status(), consensus.rollback_detector());
+    let status = consensus.status();
+    let rollback_detector = consensus.rollback_detector();
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
     let members: Vec<(u64, String)> = hello_targets(&status).into_iter().filter_map(address).collect();
     let newest_level = consensus.levels().newest();

@@ -525,7 +525,8 @@ impl PeerMemory {
 
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
     async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
-        let (memory, record) = (self.clone(), self.record());
+        let memory = self.clone();
+        let record = self.record();
         if !open.is_failing && open.file.content() == Some(&record) {
             return self.note_save_state(&record, SaveState::Done);
         }

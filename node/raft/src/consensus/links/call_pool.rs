@@ -50,7 +50,8 @@ struct OpenCall<M: StreamingMethod> {
 
 impl<M: StreamingMethod> OpenCall<M> {
     async fn begin(method: M, first: M::Request) -> Result<Self, Status> {
-        let ((requests, queue), mut call_state) = (mpsc::channel(1), M::CallState::default());
+        let (requests, queue) = mpsc::channel(1);
+        let mut call_state = M::CallState::default();
         // Queue the first request before opening the call, so that it is sent with the call's headers.
         requests.send(M::abridge(&mut call_state, first)).await.map_err(|_| call_ended_error())?;
         let responses = method.open_stream(ReceiverStream::new(queue)).await?.into_inner();

@@ -51,7 +51,8 @@ impl Callbacks {
     }
 
     pub(super) fn register(&self, node: u64, process_id: u64) -> Registration {
-        let (is_suspended, (sender, requests)) = (Arc::<AtomicBool>::default(), mpsc::channel(QUEUED_MAX));
+        let is_suspended = Arc::<AtomicBool>::default();
+        let (sender, requests) = mpsc::channel(QUEUED_MAX);
         let mut state = self.state();
         let listeners = state.listeners.entry(node).or_default();
         if listeners.len() == CONNECTIONS_PER_NODE_MAX {

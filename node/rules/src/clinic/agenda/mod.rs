@@ -39,6 +39,4 @@ pub use put::PutAppointment;
 pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, ReturnAppointments};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
 pub use texts::{BookingTexts, TextKind};
-pub use vacancy::{
-    SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot,
-};
+pub use vacancy::{SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot};

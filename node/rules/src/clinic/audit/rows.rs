@@ -104,7 +104,8 @@ impl AuditPosition {
 }
 
 fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<PositionedEntry>, ViewFault> {
-    let (first, AuditRun(entries)) = (position_of_key(key)?, decode(key, value)?);
+    let first = position_of_key(key)?;
+    let AuditRun(entries) = decode(key, value)?;
     Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPosition { ordinal, ..first }).zip(entries).collect())
 }
 

@@ -43,7 +43,9 @@ impl Rule for TellApart {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let ([one, other], mut changes, mut about) = (self.pair, Changes::new(), Vec::new());
+        let [one, other] = self.pair;
+        let mut changes = Changes::new();
+        let mut about = Vec::new();
         for (id, other) in [(one, other), (other, one)] {
             let unit = check_active(context.view, id)?.unit;
             let mut others = distinct_registrations(context.view, id)?;

@@ -58,7 +58,8 @@ const MAIL_HELD: &str = "mail-held";
 /// # Errors
 /// The rows cannot be read.
 pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
-    let (mut changes, MailSettings { server, monitor, .. }) = (Changes::new(), mail(view)?);
+    let mut changes = Changes::new();
+    let MailSettings { server, monitor, .. } = mail(view)?;
     if !server.is_empty() || monitor.is_some() {
         put(
             &mut changes,

@@ -85,7 +85,8 @@ pub fn leaving_members(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>,
 /// # Errors
 /// The rows cannot be read.
 pub fn staying_sites(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
-    let (effective_roles, leaving_members) = (effective_roles(view)?, leaving_members(view)?);
+    let effective_roles = effective_roles(view)?;
+    let leaving_members = leaving_members(view)?;
     let stays =
         |node: &NodeId| effective_roles.get(node) != Some(&DesiredRole::Removed) && !leaving_members.contains_key(node);
     let nodes = rows::every_node(view)?.into_iter().filter(|(node, _)| stays(node));

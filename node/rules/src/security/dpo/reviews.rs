@@ -89,7 +89,8 @@ pub enum Grantee {
 
 /// Returns every person and program, each with whether it has access now. Nodes are not included.
 pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
-    let (clock, mut programs) = (lease_clock(view)?.advanced(now), BTreeMap::<_, (bool, Option<u32>)>::new());
+    let clock = lease_clock(view)?.advanced(now);
+    let mut programs = BTreeMap::<_, (bool, Option<u32>)>::new();
     for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
     {
         let works = row.validity(&clock) == Validity::Valid && now < row.certificate.not_after;
@@ -115,7 +116,8 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
         (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, works)
     });
     let holders = programs::programs(view)?.into_iter().map(|row| {
-        let (idle_days, has_access) = (row.idle_days(now), row.has_access(now));
+        let idle_days = row.idle_days(now);
+        let has_access = row.has_access(now);
         (Grantee::SecretHolder { id: row.id, grant: row.grant, country: row.country, idle_days }, has_access)
     });
     Ok(people.chain(programs).chain(holders).collect())

@@ -128,7 +128,8 @@ pub(crate) fn range(
     limit: usize,
     bytes_max: usize,
 ) -> Result<Vec<Row>, Error> {
-    let (from, to) = (from.max(DOMAIN_FROM), to.min(DOMAIN_TO));
+    let from = from.max(DOMAIN_FROM);
+    let to = to.min(DOMAIN_TO);
     let mut rows = Vec::new();
     if from >= to || limit == 0 {
         return Ok(rows);

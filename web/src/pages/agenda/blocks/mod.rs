@@ -75,11 +75,15 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
         (0..WEEKDAYS.len()).for_each(|weekday| fields.suggest("semana", weekday));
     }
     fields.suggest_new_id()?;
-    let (fields, directory) = (&req.http.fields, Directory::of(&req).await?);
-    let (mut existing, mut conflicting, mut unseen) = (None, Vec::new(), 0);
+    let fields = &req.http.fields;
+    let directory = Directory::of(&req).await?;
+    let mut existing = None;
+    let mut conflicting = Vec::new();
+    let mut unseen = 0;
     if fields.has("id") {
         let (blocks, series) = find(&req).await?;
-        let (reason, summary) = (blocks[0].reason.clone(), describe(&req, &directory, &blocks));
+        let reason = blocks[0].reason.clone();
+        let summary = describe(&req, &directory, &blocks);
         existing = Some(ExistingBlock { reason, summary, days: count_days(&series) });
     }
     let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
@@ -170,7 +174,8 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
     }
     let mut blocks = Vec::new();
     for (nth, period) in (0..=u8::MAX).zip(periods) {
-        let (id, reason) = (fields.nth_new_id(nth)?, fields.get("motivo").to_owned());
+        let id = fields.nth_new_id(nth)?;
+        let reason = fields.get("motivo").to_owned();
         let block = v1::Block { id, resource: None, start_ms: period.start, end_ms: period.end, reason };
         blocks
             .extend(entries.iter().map(|entry| v1::Block { resource: Some(entry.resource.clone()), ..block.clone() }));
@@ -180,7 +185,8 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
 
 /// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
 async fn find(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
-    let (id, day) = (req.http.fields.id("id")?, req.zone.days(req.http.fields.parsed("dia")?, 1)?);
+    let id = req.http.fields.id("id")?;
+    let day = req.zone.days(req.http.fields.parsed("dia")?, 1)?;
     // The address may name any day of the week in which the block was shown.
     let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
     let mut series = occupancy::blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
@@ -202,7 +208,8 @@ async fn overlapping_bookings(
         blocks: blocks.to_vec(),
     };
     let here = req.client.list_blocked_bookings(request(&req.unit)).await?;
-    let (count, mut seen) = (here.appointments.len() + here.elsewhere as usize, here.appointments);
+    let count = here.appointments.len() + here.elsewhere as usize;
+    let mut seen = here.appointments;
     for unit in req.units.iter().filter(|unit| unit.id != req.unit.id) {
         if seen.len() < count {
             seen.extend(req.client_in(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
@@ -242,9 +249,10 @@ fn describe(req: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> 
         directory.name(&first.resource.clone().unwrap_or_default().id)
     };
     let zone = &req.zone;
-    let (from, to) = (zone.day(first.start_ms), zone.day(last.end_ms - 1));
-    let (hours, dates) =
-        (zone.span(first.start_ms, first.end_ms), [from, to].map(|day| day.strftime("%d/%m/%Y").to_string()));
+    let from = zone.day(first.start_ms);
+    let to = zone.day(last.end_ms - 1);
+    let hours = zone.span(first.start_ms, first.end_ms);
+    let dates = [from, to].map(|day| day.strftime("%d/%m/%Y").to_string());
     let is_whole = [first.start_ms, last.end_ms].iter().all(|ms| zone.clock(*ms) == "00:00");
     let time = match (count_days(blocks), is_whole, from == to) {
         (1, true, true) => format!("{}, o dia inteiro", zone.spoken(from)),

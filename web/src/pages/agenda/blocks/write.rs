@@ -47,7 +47,8 @@ async fn send(
     blocks: &[v1::Block],
     request: &v1::BlockTimeRequest,
 ) -> (Vec<v1::Block>, Option<(Error, Range<i64>)>) {
-    let (mut written, mut failure) = (Vec::new(), None);
+    let mut written = Vec::new();
+    let mut failure = None;
     for some in blocks.chunks(WRITES_AT_ONCE) {
         let mut writes = Vec::new();
         for block in some {

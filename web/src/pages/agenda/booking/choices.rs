@@ -96,7 +96,8 @@ async fn guests(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
     let all: Vec<v1::Practitioner> = req.client.practitioners(request).try_collect().await?;
     let mut guests = Vec::new();
     for one in all.into_iter().filter(|one| one.unit_id != req.unit.id && one.retired_ms == 0) {
-        let (id, name) = (id_text(&one.id), format!("{} ({})", one.name, places.name(&one.unit_id)));
+        let id = id_text(&one.id);
+        let name = format!("{} ({})", one.name, places.name(&one.unit_id));
         guests.push(DirectoryEntry {
             id,
             name,

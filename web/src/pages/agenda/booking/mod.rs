@@ -162,7 +162,9 @@ async fn other_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
 }
 
 fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
-    let (slot, texts, fields) = (found.slot(), write::text_inputs(&found.now), &mut req.http.fields);
+    let slot = found.slot();
+    let texts = write::text_inputs(&found.now);
+    let fields = &mut req.http.fields;
     let is_stale = req.http.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
     let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;

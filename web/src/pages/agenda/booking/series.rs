@@ -44,11 +44,14 @@ pub(super) struct SeriesSession {
 
 impl BookingSeries {
     pub(super) async fn plan(req: &StaffRequest) -> Result<Self, Problem> {
-        let (fields, days, directory) = (&req.http.fields, session_days(req)?, Directory::of(req).await?);
+        let fields = &req.http.fields;
+        let days = session_days(req)?;
+        let directory = Directory::of(req).await?;
         let mut shown = ["hora", "minutos", "profissional"].map(|name| fields.get(name)).join(" ");
         let mut sessions = Vec::new();
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {
-            let (id, slot) = (fields.nth_new_id(nth)?, typed_slot(req, day)?);
+            let id = fields.nth_new_id(nth)?;
+            let slot = typed_slot(req, day)?;
             let (room, conflict, substitutes) = Default::default();
             let mut session = SeriesSession {
                 id,
@@ -98,7 +101,8 @@ impl SeriesSession {
         nth: u8,
         is_series: bool,
     ) -> Result<(), Problem> {
-        let (fields, chosen) = (&req.http.fields, self.slot.room_id.clone());
+        let fields = &req.http.fields;
+        let chosen = self.slot.room_id.clone();
         let subject = BookingSubject { patient: fields.id("paciente")?, moved: self.id.clone() };
         let mut vacancy = Vacancy::of(req, &self.slot, &subject).await?;
         let best = vacancy.room(&chosen)?;

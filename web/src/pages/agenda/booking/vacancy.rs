@@ -31,7 +31,8 @@ impl Vacancy {
         subject: &BookingSubject,
     ) -> Result<Self, Problem> {
         let day = req.zone.day(wanted.start_ms);
-        let (midnight_ms, hours) = (req.zone.days(day, 1)?.start, grid::hours_left(&req.zone, day));
+        let midnight_ms = req.zone.days(day, 1)?.start;
+        let hours = grid::hours_left(&req.zone, day);
         let [from_ms, to_ms] = [hours.start.min(hours.end), hours.end].map(|minute| midnight_ms + minute * 60_000);
         let request = v1::FindFreeTimesRequest {
             read: Some(LOCAL),

@@ -95,7 +95,8 @@ impl AgendaCard {
 
     fn of_booking(item: v1::AgendaItem, CardContext { req, directory, view }: &CardContext<'_>) -> Self {
         let booking = item.appointment.unwrap_or_default();
-        let (id, slot) = (id_text(&booking.id), booking.slot.clone().unwrap_or_default());
+        let id = id_text(&booking.id);
+        let slot = booking.slot.clone().unwrap_or_default();
         let (state, tone) = match booking.state() {
             Booked if booking.encaixe => (words::encaixe(item.is_imported_encaixe), "warn"),
             Booked if booking.confirmed => ("Confirmou", "confirmed"),
@@ -142,7 +143,8 @@ impl AgendaCard {
     }
 
     fn of_block(block: v1::Block, CardContext { req, directory, view }: &CardContext<'_>) -> Self {
-        let (id, resource) = (id_text(&block.id), block.resource.unwrap_or_default());
+        let id = id_text(&block.id);
+        let resource = block.resource.unwrap_or_default();
         let href = format!("/bloqueio?id={id}&dia={}&vista={}", view.day, view.token());
         let place = directory.name(&resource.id).to_owned();
         let is_room = resource.kind() == v1::ResourceKind::Room;

@@ -110,7 +110,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         Some(entry) => vec![column(entry, day)],
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
-    let (hours, changed) = (hours_of(&columns), changed.unwrap_or_default());
+    let hours = hours_of(&columns);
+    let changed = changed.unwrap_or_default();
     let agenda = Agenda {
         req: &req,
         view,
@@ -244,7 +245,8 @@ impl<'a> Agenda<'a> {
     }
 
     fn style(&self, CardPosition { minutes, lane, lanes }: &CardPosition) -> String {
-        let (start, end) = (minutes.start.max(self.hours.start * 60), minutes.end.min(self.hours.end * 60));
+        let start = minutes.start.max(self.hours.start * 60);
+        let end = minutes.end.min(self.hours.end * 60);
         format!("--at:{};--long:{};--lane:{lane};--lanes:{lanes}", start - self.hours.start * 60, end - start)
     }
 }

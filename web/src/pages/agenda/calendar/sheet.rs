@@ -23,7 +23,8 @@ struct DaySheet<'a> {
 }
 
 pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResult {
-    let (places, mut rows) = (UnitDirectory::of(req).await?, Vec::new());
+    let places = UnitDirectory::of(req).await?;
+    let mut rows = Vec::new();
     for card in cards.into_iter().filter(|card| !card.is_cancelled) {
         let lines =
             if req.is_clinician() && !card.is_block { allergies(req, &places, &card).await } else { Ok(Vec::new()) };
@@ -37,13 +38,12 @@ pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResu
 
 async fn allergies(req: &StaffRequest, places: &UnitDirectory, card: &AgendaCard) -> Result<Vec<String>, Problem> {
     let patient = patients::get(req, card.patient.clone()).await?;
-    let (patient_id, pinned_kinds) = (patient.stored.id.clone(), vec![ALLERGY.to_owned()]);
+    let patient_id = patient.stored.id.clone();
+    let pinned_kinds = vec![ALLERGY.to_owned()];
     let request = v1::OpenChartRequest { read: Some(LOCAL), patient_id, pinned_kinds, ..Default::default() };
     let mut chart = req.client.open_chart(request).await?;
-    let (held, kept) = (
-        HeldItems::of(req, places, &patient.id, &mut chart),
-        ImportedColumns::of(req, &patient, &PatientBookings::default()).await?,
-    );
+    let held = HeldItems::of(req, places, &patient.id, &mut chart);
+    let kept = ImportedColumns::of(req, &patient, &PatientBookings::default()).await?;
     let pinned =
         std::mem::take(&mut chart.pinned).into_iter().map(|record| RecordView::of(req, places, record)).collect();
     let top = ChartAlerts::of(req, &chart, pinned, (&held, &kept));

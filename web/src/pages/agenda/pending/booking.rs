@@ -209,7 +209,8 @@ async fn suggested_times(
     subject: &BookingSubject,
 ) -> Result<Vec<(i64, String)>, Problem> {
     let wanted_day = req.zone.day(slot.start_ms);
-    let (first, mut times) = (wanted_day.max(req.zone.today()), Vec::new());
+    let first = wanted_day.max(req.zone.today());
+    let mut times = Vec::new();
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
         let shift_ms = req.zone.days(day, 1)?.start - req.zone.days(wanted_day, 1)?.start;
         let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };

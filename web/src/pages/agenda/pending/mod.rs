@@ -136,7 +136,8 @@ pub(crate) async fn resolve(mut req: StaffRequest) -> PageResult {
 
 async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let (pending_id, seen_count) = (fields.id("id")?, fields.parsed("versao")?);
+    let pending_id = fields.id("id")?;
+    let seen_count = fields.parsed("versao")?;
     let mut request = v1::ResolvePendingRequest { pending_id, seen_count, ..Default::default() };
     let mut detail = "o que foi decidido já vale em todas as unidades".to_owned();
     match fields.get("ver") {

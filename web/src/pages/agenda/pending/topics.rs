@@ -22,7 +22,8 @@ const KEEP_REGISTRATION: Discard = Discard {
 };
 
 pub(super) async fn patient(case: &PendingCase<'_>) -> PendingCard {
-    let (content, name) = (case.content, case.patient_name());
+    let content = case.content;
+    let name = case.patient_name();
     let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
     let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
     let mut own = side_of(&wanted);
@@ -97,7 +98,8 @@ pub(super) async fn same_cpf(case: &PendingCase<'_>) -> PendingCard {
 }
 
 pub(super) async fn chart(case: &PendingCase<'_>) -> PendingCard {
-    let (content, name) = (case.content, case.patient_name());
+    let content = case.content;
+    let name = case.patient_name();
     let first = content.steps.first().cloned().unwrap_or_default();
     let is_consent = matches!(first.action(), PendingAction::GrantConsent | PendingAction::RevokeConsent);
     let request = v1::GetRecordRequest { read: Some(LOCAL), record_id: first.object_id, version: 0 };

@@ -28,7 +28,8 @@ impl Columns {
     pub(super) async fn new(req: &StaffRequest, chosen: &str) -> Result<Self, Error> {
         let mut known = Vec::new();
         for one in professionals(req).await? {
-            let (id, unit) = (id_text(&one.id), req.units.iter().find(|unit| unit.id == one.unit_id));
+            let id = id_text(&one.id);
+            let unit = req.units.iter().find(|unit| unit.id == one.unit_id);
             if id == chosen || (one.retired_ms == 0 && unit.is_some()) {
                 known.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
             }

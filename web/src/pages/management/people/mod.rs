@@ -59,7 +59,8 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await.unwrap_or_default();
     let exposed_programs =
         programs.programs.into_iter().filter(|one| one.needs_new_secret).map(|one| one.name).collect();
-    let (emergencies, invitation) = (Vec::new(), None);
+    let emergencies = Vec::new();
+    let invitation = None;
     let mut page = PeoplePage { req: &req, fields, people, ended, emergencies, exposed, exposed_programs, invitation };
     if manages(&req) {
         let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![req.unit.id.clone()] };
@@ -116,7 +117,8 @@ fn ends_access(req: &StaffRequest) -> bool {
 async fn invite(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let fields = &req.http.fields;
-    let (login, name) = (fields.get("usuario").to_lowercase(), fields.get("nome").to_owned());
+    let login = fields.get("usuario").to_lowercase();
+    let name = fields.get("nome").to_owned();
     // Inviting a former login would reactivate that person, and give the newcomer the authorship of all that they wrote.
     let people = everybody(req).await?;
     if let Some(former) = people.iter().find(|one| one.login == login && one.state() == PersonState::Ended) {
@@ -170,14 +172,16 @@ async fn readmit(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 async fn write(req: &StaffRequest) -> Result<String, Problem> {
-    let (fields, id) = (&req.http.fields, req.http.fields.id("id")?);
+    let fields = &req.http.fields;
+    let id = req.http.fields.id("id")?;
     let manage = |change| manage(req, id.clone(), change);
     match fields.get("acao") {
         "confirmar" => manage(PersonChange::Confirm).await?,
         "manter" => manage(PersonChange::Keep).await?,
         "encerrar" => req.note_write(manage(PersonChange::End).await?),
         answer @ ("aceitar" | "recusar") => {
-            let (duties, decline) = (Some(duties::typed(fields)?), answer == "recusar");
+            let duties = Some(duties::typed(fields)?);
+            let decline = answer == "recusar";
             req.client.settle_duties(v1::SettleDutiesRequest { header: None, person_id: id, duties, decline }).await?
         }
         "revisar" => {

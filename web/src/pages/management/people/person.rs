@@ -33,8 +33,10 @@ struct EndAccessPage<'a> {
 }
 
 pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
-    let (fields, person) = (&req.http.fields, &find(&req).await?);
-    let (id, is_own) = (id_text(&person.id), person.id == req.person.id);
+    let fields = &req.http.fields;
+    let person = &find(&req).await?;
+    let id = id_text(&person.id);
+    let is_own = person.id == req.person.id;
     let may_change = manages(&req) && person.state() != PersonState::Ended;
     let may_end = ends_access(&req) && person.state() != PersonState::Ended && !is_own;
     if fields.get("ver") == "encerrar" && may_end {
@@ -68,7 +70,8 @@ async fn find(req: &StaffRequest) -> Result<v1::Person, Problem> {
 
 async fn amend(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
-    let (fields, before) = (&req.http.fields, find(req).await?);
+    let fields = &req.http.fields;
+    let before = find(req).await?;
     let mut request = v1::AmendPersonRequest::default();
     match fields.get("acao") {
         "perfis" => request.duties = Some(duties::typed(fields)?),

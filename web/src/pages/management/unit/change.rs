@@ -59,7 +59,8 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 async fn add(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
-    let (id, unit_id) = (req.http.fields.id("novo")?, req.unit.id.clone());
+    let id = req.http.fields.id("novo")?;
+    let unit_id = req.unit.id.clone();
     let name = free_name(req, kind, &id).await?;
     let written = if kind == EntryKind::Room {
         let room = Some(v1::Room { id, unit_id, name, ..Default::default() });
@@ -84,7 +85,8 @@ async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
             "O nome curto aceita até 32 letras sem acento, números e hifens, e não pode ser “rede”.",
         ));
     }
-    let (id, client) = (id_for_label(LabelKind::Unit, &slug).to_wire(), req.client_for_all_units()?);
+    let id = id_for_label(LabelKind::Unit, &slug).to_wire();
+    let client = req.client_for_all_units()?;
     let name = free_name(req, EntryKind::Unit, &id).await?;
     let unit = Some(v1::Unit { id: id.clone(), slug: slug.clone(), name, ..Default::default() });
     match client.register_unit(v1::RegisterUnitRequest { header: None, unit }).await {
@@ -100,7 +102,8 @@ async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 async fn save(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
-    let (fields, id) = (&req.http.fields, req.http.fields.id("id")?);
+    let fields = &req.http.fields;
+    let id = req.http.fields.id("id")?;
     let name = free_name(req, kind, &id).await?;
     req.client.rename_entry(v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.clone(), name }).await?;
     if kind == EntryKind::Unit && fields.has("fuso") && fields.get("fuso") != req.unit.time_zone {

@@ -76,7 +76,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 
 /// Returns the unit's professionals or rooms by name, with the retired ones last.
 async fn entries(req: &StaffRequest, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
-    let (read, unit_id) = (Some(LOCAL), req.unit.id.clone());
+    let read = Some(LOCAL);
+    let unit_id = req.unit.id.clone();
     let entry = |id: &[u8], name, former_names, retired_ms| Entry { id: id_text(id), name, former_names, retired_ms };
     let mut entries: Vec<Entry> = if kind == EntryKind::Room {
         let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });

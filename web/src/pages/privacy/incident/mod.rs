@@ -51,7 +51,8 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::GetIncidentRequest { read: freshest_read(&req), number: req.http.fields.parsed("id")? };
     let mut answer = req.client.patiently().get_incident(request).await.map_err(problem)?;
-    let (incident, is_officer) = (answer.incident.take().unwrap_or_default(), acts_as_officer(&req));
+    let incident = answer.incident.take().unwrap_or_default();
+    let is_officer = acts_as_officer(&req);
     let mut places = Vec::new();
     req.http.fields.suggest_new_id()?;
     if is_officer && incident.closed_ms == 0 {
@@ -84,7 +85,8 @@ pub(super) async fn affected(req: StaffRequest) -> PageResult {
             return Err(Problem::denied());
         }
         req.require_majority()?;
-        let (number, _permit) = (req.http.fields.parsed("id")?, export_permit(&req).await?);
+        let number = req.http.fields.parsed("id")?;
+        let _permit = export_permit(&req).await?;
         let patients = plantao_privacy::list_affected_patients(&req.client_for_all_units()?.patiently(), number)
             .await
             .map_err(problem)?;
@@ -268,7 +270,8 @@ impl IncidentPage<'_> {
             ("os pacientes", "pacientes", &self.answer.patients_draft),
             ("a declaração", "declaracao", &self.answer.declaration_draft),
         ];
-        let (written, number) = (all.into_iter().filter(|(.., text)| !text.is_empty()), self.incident.number);
+        let written = all.into_iter().filter(|(.., text)| !text.is_empty());
+        let number = self.incident.number;
         written
             .map(|(whom, name, text)| {
                 (whom, format!("incidente-{number}-{name}.txt"), text.as_str(), BASE64.encode(text.as_bytes()))

@@ -38,8 +38,8 @@ pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
     };
     let client = if matches!(step, Step::Scope(_)) { req.client.patiently() } else { req.client.clone() };
     let done_ms = if fields.has("feito") { typed_past(req, "feito")? } else { 0 };
-    let (number, entry) =
-        (fields.parsed("id")?, v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() });
+    let number = fields.parsed("id")?;
+    let entry = v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() };
     let request = v1::AddIncidentEntryRequest { header: None, id: fields.nth_new_id(nth)?, number, entry: Some(entry) };
     client.add_incident_entry(request).await.map_err(problem)?;
     Ok(format!("{}&salvo=1", href(number)))
@@ -51,7 +51,8 @@ fn of_actors(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
     if !(1..=ACTORS_MAX).contains(&actor_ids.len()) {
         return Err(Problem::invalid(&format!("Marque de 1 a {ACTORS_MAX} pessoas ou programas.")));
     }
-    let (from_ms, to_ms) = (typed_past(req, "de")?, end(req, "ate")?);
+    let from_ms = typed_past(req, "de")?;
+    let to_ms = end(req, "ate")?;
     if to_ms <= from_ms {
         return Err(Problem::invalid("O período termina antes de começar."));
     }

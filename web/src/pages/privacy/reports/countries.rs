@@ -60,7 +60,8 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     };
     match fields.get("acao") {
         "confirmar" => {
-            let (place, country) = (Some(place(fields.get("lugar"))?), country(fields.get("pais"))?);
+            let place = Some(place(fields.get("lugar"))?);
+            let country = country(fields.get("pais"))?;
             client.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
         }
         "registrar" => match (country(fields.get("destino"))?, fields.get("base")) {

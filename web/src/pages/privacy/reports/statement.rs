@@ -26,7 +26,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         return inventory::show(req).await;
     }
     let stated = current(&req).await?;
-    let (fields, mut classes) = (&mut req.http.fields, Vec::new());
+    let fields = &mut req.http.fields;
+    let mut classes = Vec::new();
     fields.suggest("controlador", stated.controller);
     fields.suggest("encarregado", stated.officer);
     fields.suggest("operadores", stated.processors);

@@ -66,7 +66,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let erasure = &find(&req, req.http.fields.parsed("id")?).await?;
     let staff = &StaffNames::read(&req).await?;
-    let (facts, lines) = (facts(&req, staff, erasure), lines(&req, erasure).await?);
+    let facts = facts(&req, staff, erasure);
+    let lines = lines(&req, erasure).await?;
     page(&req, LIST_PATH, &ErasurePage { req: &req, erasure, staff, facts, lines })
 }
 
@@ -114,8 +115,8 @@ async fn lines(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPa
     let readable = erasure.patients.iter().filter(|_| !is_erased).map(|one| one.patient_id.clone());
     let patients = PatientList::read(req, readable.collect()).await?;
     let line = |one: &v1::ErasurePatient| {
-        let (id, (mut name, mut about)) =
-            (id_text(&one.patient_id), patient_list::name_and_birth(&patients, &one.patient_id));
+        let id = id_text(&one.patient_id);
+        let (mut name, mut about) = patient_list::name_and_birth(&patients, &one.patient_id);
         match patients.get(&one.patient_id) {
             Some(main) if main.id != id => about = "outro cadastro da mesma pessoa".to_owned(),
             None if is_erased => "Paciente eliminado".clone_into(&mut name),
@@ -139,7 +140,8 @@ async fn lines(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPa
 /// Confirms or cancels the erasure. A resubmitted form succeeds without repeating the step.
 async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let number = req.http.fields.parsed("id")?;
-    let (before, me) = (find(req, number).await?, &req.person.id);
+    let before = find(req, number).await?;
+    let me = &req.person.id;
     match req.http.fields.get("acao") {
         "assumir" if before.requested_by == me => {}
         "assumir" if before.stage() != ErasureStage::AwaitsOfficer => {}

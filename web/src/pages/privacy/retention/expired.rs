@@ -38,7 +38,8 @@ pub(crate) struct RetentionRow {
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let (mut token, mut retentions) = (requested_page(&req, 0)?.token, Vec::new());
+    let mut token = requested_page(&req, 0)?.token;
+    let mut retentions = Vec::new();
     let is_first_page = token.is_empty();
     for _ in 0..CALLS_MAX {
         let page = Some(v1::Page { size: (PEOPLE_MAX - retentions.len()) as u32, token });
@@ -60,7 +61,8 @@ pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> R
     let main = |retention: &v1::Retention| retention.patient_ids.first().cloned().unwrap_or_default();
     let patients = PatientList::read(req, retentions.iter().map(main).collect()).await?;
     let line = |retention: &v1::Retention| {
-        let (id, zone) = (main(retention), &req.zone);
+        let id = main(retention);
+        let zone = &req.zone;
         let (name, about) = name_and_birth(&patients, &id);
         RetentionRow {
             id: id_text(&id),

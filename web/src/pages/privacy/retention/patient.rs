@@ -76,7 +76,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     }
     req.http.fields.suggest_new_id()?;
     req.http.fields.suggest("recebido", req.zone.today());
-    let (asked, is_officer) = (req.http.fields.id("id")?, acts_as_officer(&req));
+    let asked = req.http.fields.id("id")?;
+    let is_officer = acts_as_officer(&req);
     let answer = fetch_retention(&req, asked.clone()).await?;
     let Some(period) = answer.retention else {
         let date = req.zone.date(answer.erased_ms);
@@ -89,7 +90,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     let reason = if req.http.problem.is_some() { req.http.fields.get("razao") } else { "" };
     // Errors are ignored, because the rest of this page is useful without the clinicians.
     let clinicians = if is_officer { copies::clinicians(&req).await.ok() } else { None };
-    let (id, fields) = (id_text(&main), &req.http.fields);
+    let id = id_text(&main);
+    let fields = &req.http.fields;
     page(
         &req,
         PATH,
@@ -125,7 +127,8 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     if fields.get("acao") == "liberar-numero" {
         return release_label(req).await;
     }
-    let (patient_id, next) = (fields.id("id")?, href(&fields.id("id")?));
+    let patient_id = fields.id("id")?;
+    let next = href(&fields.id("id")?);
     match fields.get("acao") {
         "reter" if !fields.has("razao") => return Err(Problem::field("motivo")),
         "reter" => {

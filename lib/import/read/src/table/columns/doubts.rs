@@ -121,7 +121,8 @@ impl Table {
     }
 
     fn differ(&self, row: &Row, rival: usize, chosen: usize) -> bool {
-        let ([one, other], order) = ([rival, chosen].map(|at| cell(row, at)), self.corrections.date_order());
+        let [one, other] = [rival, chosen].map(|at| cell(row, at));
+        let order = self.corrections.date_order();
         let (one_key, other_key) = (key(&one), key(&other));
         if one_key.is_empty() || other_key.is_empty() || one_key == other_key {
             return false;

@@ -90,7 +90,8 @@ pub(crate) struct HeaderScore {
 impl HeaderScore {
     pub(crate) fn rate(row: &Row, corrections: &TableCorrections) -> Self {
         let is_known = |cell: &&str| titles::is_known(cell.trim()) || corrections.has_title(cell);
-        let (known, filled) = (row.filled().filter(is_known).count(), row.filled().count());
+        let known = row.filled().filter(is_known).count();
+        let filled = row.filled().count();
         // One familiar word beside a date or a number is a value, or a line like "Data: 24/11/2026".
         let has_value = row.filled().any(|cell| !cell.contains(char::is_alphabetic));
         Self { known: if known == 1 && has_value { 0 } else { known }, filled }

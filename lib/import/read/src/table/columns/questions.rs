@@ -26,7 +26,8 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
         let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
         questions.columns.insert(clue.column);
         // Older stored answers may cover single cells, but lack the title of a mark, and never cover adverse reactions.
-        let (title, cell) = (&table.headings[clue.column].key, doubts::cell(row, clue.column));
+        let title = &table.headings[clue.column].key;
+        let cell = doubts::cell(row, clue.column);
         let is_reaction = values::is_reaction_title(title) || values::mentions_reaction(&cell);
         let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&cell) || is_reaction;
         if table.defers_questions && !questions.table_problems.contains(&problem) && is_new() {
@@ -45,7 +46,8 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
     let Some(written) = value(table, row, ColumnMeaning::Status).filter(|_| table.kind == TableKind::Agenda) else {
         return;
     };
-    let (word, statuses) = (values::single_line(&written, WORD_CHARS_MAX), &mut questions.statuses);
+    let word = values::single_line(&written, WORD_CHARS_MAX);
+    let statuses = &mut questions.statuses;
     let same = statuses.iter().position(|known| known.word == word);
     match same.or_else(|| statuses.iter().position(|known| key_or_symbol(&known.word) == key_or_symbol(&word))) {
         Some(at) => statuses[at].rows += 1,

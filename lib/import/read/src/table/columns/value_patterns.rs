@@ -92,7 +92,8 @@ impl ColumnStats {
     }
 
     pub(super) fn pattern(&self, kind: TableKind) -> Option<ValuePattern> {
-        let (judged, is_agenda) = (self.filled.min(CLASSIFIED_MAX), kind == TableKind::Agenda);
+        let judged = self.filled.min(CLASSIFIED_MAX);
+        let is_agenda = kind == TableKind::Agenda;
         let are_most = |count: u32| count * 2 > judged;
         let is_constant = self.filled == self.rows && self.rows >= CONSTANT_ROWS_MIN && self.samples.len() == 1;
         // Among other numbers, a 1 is no mark.

@@ -25,7 +25,8 @@ impl Corrections {
 
 impl TableCorrections {
     fn write(&self, file: &mut String, part_name: &str, layout: &TableLayout) -> std::fmt::Result {
-        let (name, TableLayout { kind, columns, questions, .. }) = (quoted(part_name), layout);
+        let name = quoted(part_name);
+        let TableLayout { kind, columns, questions, .. } = layout;
         let kind = kind.filter(|_| !questions.is_kind_in_doubt);
         writeln!(file, "\n[{name}]")?;
         match kind {

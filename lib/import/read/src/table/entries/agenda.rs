@@ -18,7 +18,8 @@ use serde_json::{Value, json};
 const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
 
 pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
-    let (mut id, mut legacy_id) = (fields.take_id(ColumnMeaning::Id)?, String::new());
+    let mut id = fields.take_id(ColumnMeaning::Id)?;
+    let mut legacy_id = String::new();
     if fields.table.ids_number_patients {
         std::mem::swap(&mut id, &mut legacy_id);
     }
@@ -107,7 +108,8 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
 
 /// Reads the subject from the title and description of a calendar that was exported as a table. Both cells stay for the document.
 fn take_event(fields: &mut RowFields) -> Option<EventSubject> {
-    let (title, description) = (fields.take(ColumnMeaning::Title)?, fields.take(ColumnMeaning::Remarks));
+    let title = fields.take(ColumnMeaning::Title)?;
+    let description = fields.take(ColumnMeaning::Remarks);
     let subject = EventSubject::from_texts(&title.text, description.as_ref().map_or("", |field| &field.text), "", None);
     description.into_iter().chain([title]).for_each(|field| fields.put_back(field));
     Some(subject)

@@ -55,7 +55,8 @@ impl ConsentCell {
 
 /// Returns the row's consent or objection. The cells stay in the row's own document too.
 pub(crate) fn take(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
-    let (table, order) = (fields.table, fields.date_order());
+    let table = fields.table;
+    let order = fields.date_order();
     let is_registration = table.kind == TableKind::Patients;
     let mut statements = Vec::new();
     for field in fields.take_all(ColumnMeaning::ImageConsent) {

@@ -58,7 +58,8 @@ impl<'a> RowFields<'a> {
         if let Some(fault) = row.fault {
             return Err(fault.into());
         }
-        let (mut values, mut set_aside) = (Vec::with_capacity(table.headings.len()), Vec::new());
+        let mut values = Vec::with_capacity(table.headings.len());
+        let mut set_aside = Vec::new();
         for (column, heading) in table.headings.iter().enumerate() {
             let cell = row.cells.get(column).filter(|_| !heading.is_added_by_importer);
             let mut value = cell.map(|cell| cells::clean(cell)).unwrap_or_default();
@@ -133,7 +134,8 @@ impl<'a> RowFields<'a> {
 
     /// Takes all remaining values whose meaning `is_wanted` accepts.
     pub(super) fn take_rest(&mut self, is_wanted: impl Fn(Option<ColumnMeaning>) -> bool) -> ExtraColumns {
-        let (mut kept, order) = (ExtraColumns::default(), self.date_order());
+        let mut kept = ExtraColumns::default();
+        let order = self.date_order();
         for (heading, value) in self.table.headings.iter().zip(&mut self.values) {
             if value.is_empty() || !is_wanted(heading.meaning()) {
                 continue;
@@ -190,7 +192,8 @@ impl<'a> RowFields<'a> {
     }
 
     pub(super) fn take_birth_date(&mut self) -> String {
-        let (order, is_yearless) = (self.date_order(), self.yearless_birth_date().is_some());
+        let order = self.date_order();
+        let is_yearless = self.yearless_birth_date().is_some();
         self.take_checked(ColumnMeaning::BirthDate, |text| match text {
             // Outlook's empty date.
             "0/0/00" => Ok(String::new()),

@@ -102,14 +102,16 @@ fn changed_details(patient: &Patient, kept: &ExtraColumns) -> String {
 }
 
 fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
-    let (mut name, social_name) = (fields.take_name(), fields.take_line(ColumnMeaning::SocialName, NAME_CHARS_MAX));
+    let mut name = fields.take_name();
+    let social_name = fields.take_line(ColumnMeaning::SocialName, NAME_CHARS_MAX);
     if name.is_empty() {
         name.clone_from(&social_name);
     }
     if !name.contains(char::is_alphabetic) {
         return Err(fields.missing(&[ColumnMeaning::Name], "name"));
     }
-    let (mut id, mut aliases) = (fields.take_id(ColumnMeaning::Id)?, Vec::new());
+    let mut id = fields.take_id(ColumnMeaning::Id)?;
+    let mut aliases = Vec::new();
     if let Some(chart) = fields.take(ColumnMeaning::PatientId) {
         let number = fields.id_of(&chart)?;
         // If the table has an id column, the chart number is only an alias, because as an id it could be another patient's.
@@ -120,7 +122,8 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
             id = number;
         }
     }
-    let (cpf, birth_date) = (fields.take_checked(ColumnMeaning::Cpf, values::cpf), fields.take_birth_date());
+    let cpf = fields.take_checked(ColumnMeaning::Cpf, values::cpf);
+    let birth_date = fields.take_birth_date();
     let has_new_phones = fields.table.headings.iter().any(|it| it.is_from_address_book && it.key.starts_with("phone"));
     let without_phone = (has_new_phones && cpf.is_empty() && birth_date.is_empty()).then(String::new);
     Ok(Patient {
@@ -202,7 +205,8 @@ fn take_gender(fields: &mut RowFields) -> Option<&'static str> {
 }
 
 pub(crate) fn read_practitioner(fields: &mut RowFields) -> Result<(), Problem> {
-    let (code, name) = (fields.take_id(ColumnMeaning::Id)?, fields.take_name());
+    let code = fields.take_id(ColumnMeaning::Id)?;
+    let name = fields.take_name();
     if name.is_empty() {
         return Err(fields.missing(&[ColumnMeaning::Name], "name"));
     }

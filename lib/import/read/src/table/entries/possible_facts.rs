@@ -66,14 +66,16 @@ impl Table {
     pub(crate) fn clues(&self, row: &Row) -> Vec<AllergyClue> {
         let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
         let clues = columns.filter_map(|(column, heading)| {
-            let (doubt, text) = (self.doubt_of_cell(row, column, heading)?, cell(row, column));
+            let doubt = self.doubt_of_cell(row, column, heading)?;
+            let text = cell(row, column);
             (!values::denies_allergy(&text)).then(|| AllergyClue { column, text: heading.allergy_text(&text), doubt })
         });
         clues.collect()
     }
 
     fn doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
-        let (is_of_table, is_answered) = (heading.suspicion == Some(Suspicion::InAllergyTable), heading.is_corrected);
+        let is_of_table = heading.suspicion == Some(Suspicion::InAllergyTable);
+        let is_answered = heading.is_corrected;
         let problem = if is_of_table { Fault::PossibleAllergy.into() } else { problem(Fault::PossibleAllergy, at) };
         let is_by_title = match heading.suspicion {
             Some(Suspicion::Allergy) => true,

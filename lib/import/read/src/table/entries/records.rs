@@ -113,7 +113,8 @@ impl ChartEntry {
 
     /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
     pub(super) fn take_text(fields: &mut RowFields) -> Result<Self, Problem> {
-        let (mut readings, mut images) = ([Vec::new(), Vec::new()], Vec::new());
+        let mut readings = [Vec::new(), Vec::new()];
+        let mut images = Vec::new();
         for field in fields.take_all(ColumnMeaning::Text) {
             let heading = &fields.table.headings[field.column];
             let mut plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
@@ -169,7 +170,8 @@ impl ChartEntry {
         let document = document_of(&self.text);
         let legacy_text = (self.legacy_text != self.text).then(|| document_of(&self.legacy_text));
         if legacy_text.iter().chain([&document]).all(|it| it.len() <= DOCUMENT_BYTES_MAX) || self.is_deleted {
-            let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
+            let kind = "ClinicalImpression".to_owned();
+            let patient = who.clone();
             let record = Record {
                 id,
                 patient,
@@ -200,7 +202,9 @@ impl ChartEntry {
     /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
     pub(super) fn allergy(&self, who: &PatientRef, text: &str, kept: &ExtraColumns) -> Item {
         let document = document::allergy(who, text, self.authored, self.author.as_ref(), kept);
-        let (id, kind, patient) = (String::new(), "AllergyIntolerance".to_owned(), who.clone());
+        let id = String::new();
+        let kind = "AllergyIntolerance".to_owned();
+        let patient = who.clone();
         Item::Record(Record {
             id,
             patient,
@@ -223,7 +227,9 @@ impl ChartEntry {
             "code": { "text": "Anotação na planilha" },
             "summary": text,
         }));
-        let (id, kind, patient) = (String::new(), "ClinicalImpression".to_owned(), who.clone());
+        let id = String::new();
+        let kind = "ClinicalImpression".to_owned();
+        let patient = who.clone();
         Item::Record(Record {
             id,
             patient,

@@ -116,8 +116,8 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
         Moment::Local(at) => Some(at),
         Moment::Instant(_) => start_text.parse::<DateTime>().ok(),
     };
-    let (end_day, end_time) =
-        (fields.take_exactly(ColumnMeaning::End, MeaningDetail::Day), fields.take(ColumnMeaning::End));
+    let end_day = fields.take_exactly(ColumnMeaning::End, MeaningDetail::Day);
+    let end_time = fields.take(ColumnMeaning::End);
     let bad_end = end_time.as_ref().or(end_day.as_ref()).unwrap_or(last).problem(Fault::BadTime { field: "end" });
     let end_text = end_time.as_ref().map(|field| field.text.as_str());
     let end_day =

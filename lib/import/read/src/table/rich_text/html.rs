@@ -18,8 +18,8 @@ pub(crate) fn text(cell: &str, reading: TextVersion) -> String {
         return cell.to_owned();
     }
     let shown = if reading == TextVersion::Full { strip_hidden(cell) } else { cell.to_owned() };
-    let (mut pieces, mut layout) =
-        (shown.split('<'), HtmlLayout { is_file: cell.len() > crate::DOCUMENT_BYTES_MAX, ..HtmlLayout::default() });
+    let mut pieces = shown.split('<');
+    let mut layout = HtmlLayout { is_file: cell.len() > crate::DOCUMENT_BYTES_MAX, ..HtmlLayout::default() };
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let (tag, rest) = piece.split_once('>').unwrap_or_default();
@@ -53,8 +53,10 @@ fn is_among(names: &str, tag: &str) -> bool {
 /// Removes comments, the head and style sheets. One that never ends stays, so that it swallows no text.
 pub(super) fn strip_hidden(cell: &str) -> String {
     HIDDEN_PARTS.iter().fold(cell.to_owned(), |html, (begin, end)| {
-        let (begin, lower) = (format!("<{begin}"), html.to_ascii_lowercase());
-        let (mut shown, mut at) = (String::new(), 0);
+        let begin = format!("<{begin}");
+        let lower = html.to_ascii_lowercase();
+        let mut shown = String::new();
+        let mut at = 0;
         while let Some(from) = lower[at..].find(&begin).map(|found| at + found)
             && let Some(length) = lower[from..].find(end)
         {

@@ -61,7 +61,8 @@ pub(crate) fn text(cell: &str) -> Option<Result<PlainText, Fault>> {
 
 /// Returns the plain text, and whether it has something that the legacy text leaves out.
 fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
-    let (mut plain, mut differs) = (String::new(), false);
+    let mut plain = String::new();
+    let mut differs = false;
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
@@ -208,7 +209,8 @@ impl RtfTable {
                 if self.left.is_none() && self.borders.len() >= self.columns.len() {
                     self.columns = self.borders.iter().copied().take(COLUMNS_MAX).collect();
                 }
-                let (left, right) = (self.left.unwrap_or(i32::MIN), self.borders.pop_front().unwrap_or(i32::MIN));
+                let left = self.left.unwrap_or(i32::MIN);
+                let right = self.borders.pop_front().unwrap_or(i32::MIN);
                 self.grid.widen_cell(self.columns.iter().filter(|border| left < **border && **border < right).count());
                 self.left = Some(right);
                 self.grid.begin_cell(plain, 1, 1);

@@ -42,7 +42,8 @@ pub(crate) fn clean(cell: &str) -> String {
 
 /// Returns the blanks that [`clean`] takes from the first of several lines, if they put a title above its column.
 pub(crate) fn indent_of_columns(cell: &str) -> &str {
-    let (text, is_wide) = (cell.trim(), |blanks: &str| blanks.contains('\t') || blanks.contains("   "));
+    let text = cell.trim();
+    let is_wide = |blanks: &str| blanks.contains('\t') || blanks.contains("   ");
     let indent = cell[..cell.len() - cell.trim_start().len()].rsplit(['\r', '\n']).next().unwrap_or_default();
     if is_wide(indent) && is_wide(text) && text.contains(['\r', '\n']) { indent } else { "" }
 }

@@ -248,7 +248,8 @@ struct RecordReader<'a> {
 
 impl<'a> RecordReader<'a> {
     fn new(mut lines: LineReader<'a>) -> io::Result<Self> {
-        let (mut first, mut declared) = (Vec::new(), None);
+        let mut first = Vec::new();
+        let mut declared = None;
         while first.len() < SNIFFED_LINES {
             let Some(line) = lines.next_line()? else { break };
             let text = line.bytes.strip_prefix(b"\"").unwrap_or(&line.bytes);

@@ -215,7 +215,8 @@ pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<Appointm
 
 /// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
 fn agenda_prefix(agenda: AgendaOwner, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
-    let ((kind, owner), mut key) = (agenda.parts(), Vec::with_capacity(AGENDA_KEY_BYTES));
+    let (kind, owner) = agenda.parts();
+    let mut key = Vec::with_capacity(AGENDA_KEY_BYTES);
     key.extend([prefix::AGENDA.byte(), kind]);
     key.extend(owner);
     key.extend([occupancy.byte(), class.byte()]);

@@ -30,7 +30,9 @@ impl<R: Read + Seek> RowSource for Html<R> {
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
         self.0.rewind()?;
-        let (mut text, mut page, mut piece) = (Utf8Reader::new(&mut self.0), HtmlTableParser::default(), Vec::new());
+        let mut text = Utf8Reader::new(&mut self.0);
+        let mut page = HtmlTableParser::default();
+        let mut piece = Vec::new();
         // Each piece is a tag without its `<`, and the text up to the next tag.
         while (&mut text).take(2 * LINE_BYTES_MAX as u64).read_until(b'<', &mut piece)? > 0 {
             if page.take(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {

@@ -31,7 +31,8 @@ struct Styles {
 
 /// Reads the marks of all sheets, by sheet name.
 pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetMarks>, Fault> {
-    let (styles, members) = (Styles::read(archive)?, relations(archive, "xl/workbook.xml")?);
+    let styles = Styles::read(archive)?;
+    let members = relations(archive, "xl/workbook.xml")?;
     let mut sheets = Vec::new();
     xml::read(archive, "xl/workbook.xml", &mut |node| {
         if let Node::Open("sheet", sheet) = node {
@@ -39,7 +40,8 @@ pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap
         }
         Continue(())
     })?;
-    let (mut all, mut room) = (HashMap::new(), MARKED_ROWS_MAX);
+    let mut all = HashMap::new();
+    let mut room = MARKED_ROWS_MAX;
     for (name, id) in sheets {
         let Some((_, member)) = members.get(&id) else { continue };
         let mut marks = SheetMarks::default();
@@ -82,9 +84,11 @@ fn is_on(strike: &xml::Element<'_>) -> bool {
 
 impl Styles {
     fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<Self, Fault> {
-        let (mut styles, mut struck_fonts, mut formats) =
-            (Self::default(), HashSet::new(), HashSet::from([DAY_AND_MONTH]));
-        let (mut list, mut count) = (String::new(), 0_u32);
+        let mut styles = Self::default();
+        let mut struck_fonts = HashSet::new();
+        let mut formats = HashSet::from([DAY_AND_MONTH]);
+        let mut list = String::new();
+        let mut count = 0_u32;
         xml::read(archive, "xl/styles.xml", &mut |node| {
             match (node, list.as_str()) {
                 (Node::Open(name @ ("fonts" | "cellXfs"), _), _) => (list, count) = (name.to_owned(), 0),
@@ -176,7 +180,9 @@ impl SheetMarks {
         member: &str,
         room: usize,
     ) -> Result<(), Fault> {
-        let (mut line, mut note, mut is_text) = (None, String::new(), false);
+        let mut line = None;
+        let mut note = String::new();
+        let mut is_text = false;
         xml::read(archive, member, &mut |node| {
             match node {
                 Node::Open("comment", it) => line = it.get("ref").and_then(|it| position(&it)).map(|(_, line)| line),

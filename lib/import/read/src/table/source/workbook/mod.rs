@@ -130,7 +130,8 @@ fn check_sizes(archive: &mut ZipArchive<impl Read + Seek>, bytes_max: u64, held_
     }
     for index in 0..archive.len() {
         let member = archive.by_index(index).map_err(|_| Fault::Damaged)?;
-        let (declared, is_xml) = (member.size(), member.name().is_ok_and(|name| name.ends_with(".xml")));
+        let declared = member.size();
+        let is_xml = member.name().is_ok_and(|name| name.ends_with(".xml"));
         check_member(member, declared, is_xml)?;
     }
     Ok(())

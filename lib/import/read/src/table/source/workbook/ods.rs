@@ -26,7 +26,10 @@ pub(crate) struct Ods<R> {
 
 impl<R: Read + Seek> Ods<R> {
     pub(super) fn open(mut archive: ZipArchive<R>) -> Result<Self, Fault> {
-        let (mut sheets, mut struck_styles, mut hidden, mut style) = (Vec::new(), HashSet::new(), HashSet::new(), None);
+        let mut sheets = Vec::new();
+        let mut struck_styles = HashSet::new();
+        let mut hidden = HashSet::new();
+        let mut style = None;
         let is_full = |sheets: usize, styles: usize| sheets > SHEETS_MAX || styles > STYLES_MAX;
         xml::read(&mut archive, CONTENT, &mut |node| {
             match node {
@@ -74,7 +77,8 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
     }
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        let (mut begun, mut sheet) = (0, Sheet::default());
+        let mut begun = 0;
+        let mut sheet = Sheet::default();
         xml::read(&mut self.book.archive, CONTENT, &mut |node| {
             begun += usize::from(matches!(node, Node::Open("table", _)));
             match node {
@@ -172,7 +176,8 @@ impl Sheet {
     }
 
     fn end_row(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
-        let (first, row) = (self.lines_before.saturating_add(1), self.filling.finish(0));
+        let first = self.lines_before.saturating_add(1);
+        let row = self.filling.finish(0);
         self.lines_before = self.lines_before.saturating_add(self.row_count);
         if row.cells.is_empty() && row.fault.is_none() {
             return Continue(());

@@ -22,7 +22,8 @@ impl Xls {
         if bytes.len() as u64 > held_bytes_max / 2 {
             return Err(Fault::TooLarge);
         }
-        let (has_marks, mut options) = (has_notes_or_strikes(&bytes), XlsOptions::default());
+        let has_marks = has_notes_or_strikes(&bytes);
+        let mut options = XlsOptions::default();
         options.max_cells = usize::try_from(held_bytes_max / CELL_BYTES).unwrap_or(usize::MAX);
         match catch_damage(|| Ok::<_, Fault>(calamine::Xls::new_with_options(Cursor::new(bytes), options)))? {
             Ok(cells) => Ok(Self { cells, has_marks }),

@@ -66,9 +66,11 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
             let marks = marks.and_then(|marks| marks.rows.get(&line)).cloned().unwrap_or_default();
             visit(Row { marks, ..filling.finish(line) })
         };
-        let (mut filling, mut current) = (RowBuilder::default(), 0);
+        let mut filling = RowBuilder::default();
+        let mut current = 0;
         while let Some(cell) = catch_damage(|| reader.next_cell_with_formula_metadata()).map_err(invalid)? {
-            let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
+            let line = cell.pos.0.saturating_add(1);
+            let column = cell.pos.1 as usize;
             if line < current {
                 return Err(invalid(Fault::Damaged));
             }

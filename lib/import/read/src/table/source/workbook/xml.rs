@@ -40,7 +40,8 @@ pub(super) fn read(
 }
 
 fn stream(member: &mut dyn Read, visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>) -> Result<(), Fault> {
-    let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(BufReader::new(member)), Vec::new());
+    let mut reader = quick_xml::Reader::from_reader(BufReader::new(member));
+    let mut buffer = Vec::new();
     // The check of end tags would keep every open element in memory.
     let config = reader.config_mut();
     (config.check_end_names, config.expand_empty_elements) = (false, true);

@@ -68,7 +68,8 @@ impl SledBase {
 
     /// Fills a new base, as [`Engine::load`](super::state::engine::Engine::load) describes.
     pub(crate) fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
-        let (mut bundler, mut filter) = (Bundler::default(), KeyFilter::with_max_size());
+        let mut bundler = Bundler::default();
+        let mut filter = KeyFilter::with_max_size();
         for batch in batches {
             for (key, value) in batch.iter().filter_map(|(key, value)| Some((key, value.as_ref()?))) {
                 filter.insert(key);
