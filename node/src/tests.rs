@@ -115,11 +115,11 @@ async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
     }
 
     let tasks = |policy| Task::ALL.iter().copied().filter(move |task| task.policy() == policy);
-    for task in tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::FailureState)) {
+    for task in tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::RunWithout)) {
         switch.kill(task);
     }
     let failed = || report.failed_lately().into_iter().map(|(task, _)| task).collect::<BTreeSet<Task>>();
-    let expected: BTreeSet<Task> = tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::FailureState)).collect();
+    let expected: BTreeSet<Task> = tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::RunWithout)).collect();
     wait_until("a failure was not noticed", || failed() == expected).await;
     for task in tasks(FailurePolicy::Restart) {
         wait_until(task.name(), || switch.starts(task) == 2).await;

@@ -358,7 +358,7 @@ mod tests {
 
         files.set_aside(request(1));
         assert_eq!(files.load().unwrap(), BTreeSet::new());
-        assert_eq!(read(root.path(), &format!("{part}.damaged")).unwrap(), b"photograph");
+        assert_eq!(read_outbox_file(root.path(), &format!("{part}.damaged")).unwrap(), b"photograph");
     }
 
     #[test]

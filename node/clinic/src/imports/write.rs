@@ -109,6 +109,7 @@ impl Imports<'_> {
                 } else {
                     self.seen_details(id, seen_version).await?
                 };
+                let changed = kept.map(|kept| kept.diff(&details));
                 let BookingDetails { texts, is_confirmed } = details;
                 let is_first = is_new && !document.is_empty();
                 let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
@@ -121,7 +122,7 @@ impl Imports<'_> {
                     state,
                     is_confirmed,
                     texts: BookingTexts::from_fn(|kind| {
-                        let is_changed = kept.as_ref().is_none_or(|kept| kept.texts[kind] != texts[kind]);
+                        let is_changed = changed.is_none_or(|changed| changed.texts[kind]);
                         is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
                     }),
                     overlap: Drafts::new(self).overlap(slot.unit, id, encaixe_reason).await?,

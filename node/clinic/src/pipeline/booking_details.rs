@@ -96,10 +96,23 @@ pub(crate) struct ChangedDetails {
     pub(crate) confirmation: bool,
 }
 
+impl ChangedDetails {
+    pub(crate) fn union(self, other: Self) -> Self {
+        let texts = BookingTexts::from_fn(|kind| self.texts[kind] || other.texts[kind]);
+        Self { texts, confirmation: self.confirmation || other.confirmation }
+    }
+}
+
 impl BookingDetails {
     /// Returns the details of a booking that is made with this document.
     pub(crate) fn of_new_booking(document: &[u8]) -> Self {
         Self { texts: texts_in_document(document), is_confirmed: false }
+    }
+
+    /// Returns the details in which the two differ.
+    pub(crate) fn diff(&self, other: &Self) -> ChangedDetails {
+        let texts = BookingTexts::from_fn(|kind| self.texts[kind] != other.texts[kind]);
+        ChangedDetails { texts, confirmation: self.is_confirmed != other.is_confirmed }
     }
 
     /// Sets the detail that the draft amends, if any, and adds it to `changed` even if its value stays the same.

@@ -1,7 +1,7 @@
 //! Watches the web apps that use this node as their own.
 //!
 //! A web app asks its node for the condition several times a second. The calls stop when the web app stops, and also when either
-//! side refuses the other's certificate. The file `web_apps` remembers each web app that ever called, so a web app that does not
+//! side refuses the other's certificate. The file `pages` remembers each web app that ever called, so a web app that does not
 //! come back after a power cut is missed too. A node that never had a web app expects none.
 //!
 //! A web app that calls may still be out of its staff's reach, so it also reports where the address in its links leads.

@@ -1,12 +1,12 @@
 //! A pending booking: the state that the unit wanted, and the requests that reach it.
 
-use crate::pipeline::booking_details::{BookingDetails, ChangedDetails, texts_in_document};
+use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::{Draft, Error, Requests};
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::agenda::{BookingTexts, Slot};
+use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::{AppointmentRow, Occupancy, PAGE_ROWS_MAX};
@@ -126,9 +126,7 @@ impl RequestedBooking {
         }
         let mut changed = self.changed.details;
         if is_replaced {
-            let original = texts_in_document(&self.document);
-            changed.texts =
-                BookingTexts::from_fn(|kind| changed.texts[kind] || self.details.texts[kind] != original[kind]);
+            changed = changed.union(self.details.diff(&BookingDetails::of_new_booking(&self.document)));
         }
         // A confirmation is sent only if the unit recorded it, and only while the patient is still expected.
         changed.confirmation = self.changed.details.confirmation && self.state == AppointmentState::Booked;

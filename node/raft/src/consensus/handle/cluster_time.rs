@@ -16,7 +16,7 @@
 //! time moves to that clock. This harms no other request: a request that is still valid by the right time carries the same
 //! deadline in all its copies, and the state keeps its outcome until then.
 //!
-//! **Ahead.** Cluster time stands still until the clocks have caught up; `requests/pipeline/clock_ahead.rs` keeps writes going.
+//! **Ahead.** Cluster time stands still until the clocks have caught up; `node/clinic/src/pipeline/clock_ahead.rs` keeps writes going.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};

@@ -409,7 +409,7 @@ fn a_put_and_a_removal_never_leave_a_receipt_without_its_chunk() {
     let mut removed = 0;
     for turn in 0..200 {
         fs::write(testing::path_of(home.path(), &id), bytes(1)).unwrap();
-        directory.held.note_put(id, 10_000, UnixSeconds(0), 0);
+        directory.index.note_put(id, 10_000, UnixSeconds(0), 0);
         std::thread::scope(|scope| {
             let putting = scope.spawn(|| directory.put(id, &bytes(1)).unwrap());
             // The put and the removal race, except in the last round, where the put always wins.

@@ -315,7 +315,7 @@ mod tests {
         let (again, findings) = prepare();
         assert!(again == first && !findings.is_new);
 
-        fs::write(layout.incarnation(), b"no incarnation").unwrap();
+        fs::write(layout.incarnation_path(), b"no incarnation").unwrap();
         assert!(!layout.is_intact_incarnation(first));
         let (second, findings) = prepare();
         assert!(second != first && findings.is_new);

@@ -1,6 +1,6 @@
 //! Two marker files beside the identity file. One records a quorum recovery that began here and has not finished. The other
 //! records that the cluster continued in a newer incarnation without this node. A node with either marker does not run.
-//! `cmd::quorum` decides what to write and in which order (docs/decisions/replication.md).
+//! `node/src/quorum` decides what to write and in which order (docs/decisions/replication.md).
 //!
 //! Like the identity file, each marker is one line of JSON and one line with its BLAKE3 hash.
 
