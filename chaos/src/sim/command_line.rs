@@ -68,7 +68,7 @@ struct Arguments {
 
 #[cfg(feature = "planted")]
 fn parse_bug(name: &str) -> Result<Bug, String> {
-    Bug::named(name).ok_or_else(|| format!("no bug has the name {name}"))
+    Bug::from_name(name).ok_or_else(|| format!("no bug has the name {name}"))
 }
 
 /// Runs the seed that the command line names. `replace` installs that seed's simulated clocks and entropy in this process, and

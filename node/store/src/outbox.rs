@@ -373,7 +373,7 @@ mod tests {
         std::fs::create_dir(root.path().join("disk")).unwrap();
         assert!(!files.resync_mirror());
         assert_eq!(
-            (files.mirror(), read(&mirror, &request(1).to_string()).unwrap()),
+            (files.mirror(), read_outbox_file(&mirror, &request(1).to_string()).unwrap()),
             (MirrorState::InSync, b"first".to_vec())
         );
     }

@@ -3,8 +3,9 @@
 use super::disk::FixedEntropy;
 use super::input::{Input, assert_canonical};
 use plantao_node_rules::{ClusterId, NodeId, PatientId, UnitId};
+use plantao_node_store::crypto::DataKey;
 use plantao_node_store::crypto::frame::{
-    DataKey, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, frame_bytes, frame_key_id, open, seal,
+    FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, frame_bytes, frame_key_id, open, seal,
 };
 use std::sync::OnceLock;
 
